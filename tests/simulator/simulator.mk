@@ -60,6 +60,11 @@ $(SIMULATOR)/simulate-cluster: $(BUILD)/obj/tests/simulator/main.o $(SIMULATOR_K
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 $(BSON_LIBS),$(LDLIBS_ALL)) $(LIBS_mongos) \
 	  $(MONGOC_ARCHIVE_LIBS) -lcmocka
 
+$(SIMULATOR)/simulate-cluster: | $(SIMULATOR)/watch-stories
+$(SIMULATOR)/watch-stories: $(patsubst %,$(BUILD)/obj/%.o,tests/simulator/watch_stories deploy/cli/watch/election_story) $(call link_upto,common/tools)
+	$(call announce,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
+
 # This file turns _FORTIFY_SOURCE off before it includes a system header.
 $(BUILD)/obj/tests/simulator/kernel/scheduler.o: PRECOMPILED :=
 
@@ -70,6 +75,11 @@ simulate-cluster: c-test-deps
 	@$(SIMULATOR)/simulate-cluster --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
 	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(if $(ROLLBACKS),--rollbacks $(ROLLBACKS)) $(SIMULATION) \
 	  --command "make simulate-cluster$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))$(if $(ROLLBACKS), ROLLBACKS=$(ROLLBACKS))"
+
+.PHONY: check-stories
+check-stories: c-test-deps
+	$(build) $(SIMULATOR)/simulate-cluster
+	@BIN=$(BUILD) "$$(tests/node.sh)" tests/tools/page/sets/claims.mjs --seeds $(or $(SEEDS),1-40)
 
 # A coverage build instruments only these folders. daemons.ld needs each counter in a section of its own.
 COVERED := common/repl common/store common/node/transactions common/node/plans shardd configsvr mongos/routing mongos/reads \

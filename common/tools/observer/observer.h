@@ -27,7 +27,7 @@ struct observer {
   void (*publish)(void *ctx, const char *type, const bson_t *fields);
   // Returns true while a page shows the logs of a set, which are then fetched after each probe. May be NULL.
   bool (*is_live)(void *ctx, const char *set);
-  struct map *verdicts;       // internal: a struct told_event for each set
+  struct map *verdicts;                        // internal: a struct told_event for each set
   struct told_event problems, cluster_verdict; // internal
 };
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
-#include "deploy/cli/watch/health.h"
-#include "deploy/cli/watch/output.h"
+#include "common/tools/control/duration.h"
+#include "common/tools/control/list_text.h"
 
 enum {
   KEPT_RECORDS = 128,    // for each member; a failover needs about 15

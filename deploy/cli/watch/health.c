@@ -63,7 +63,8 @@ size_t router_handicap(const struct picture *p, const struct daemon_state *route
   for (size_t i = 0; i < p->n; i++) {
     const char *set = p->daemons[i]->set;
     if (!picture_starts_set(p, i)) continue;
-    n += router_misses(p, router, set) || (router == p->observer && (set_is_out_of_sight(p, set) || sees_minority(p, set)));
+    n += router_misses(p, router, set) ||
+         (router == p->observer && (set_is_out_of_sight(p, set) || sees_minority(p, set)));
   }
   return n;
 }

@@ -32,7 +32,8 @@ static void report_losses(struct arena *a, const struct output *out, const struc
       map_puts(pairs, key, pairs);
     }
     if (news.peers.n)
-      output_event(out, "network", event_fields(a, &news, true), "%s %s", link_group_text(a, &news), lost_links_effect_text(a, v, set));
+      output_event(out, "network", event_fields(a, &news, true), "%s %s", link_group_text(a, &news),
+                   lost_links_effect_text(a, v, set));
   }
 }
 

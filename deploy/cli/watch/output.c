@@ -103,4 +103,3 @@ void output_summary(const struct output *out, const bson_t *fields, const char *
 bool output_is_closed(void) {
   return ferror(stdout) || poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, 0) > 0;
 }
-

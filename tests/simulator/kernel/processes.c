@@ -197,7 +197,8 @@ int libc_kill(pid_t pid, int number) {
   struct sim_process *p = process_of(pid);
   if (!p) return fail_with(ESRCH);
   if (p->ended || !number) return 0;
-  if (number == SIGSTOP || number == SIGCONT) histories_add_truth(p->machine, number == SIGSTOP ? "paused" : "resumed", NULL);
+  if (number == SIGSTOP || number == SIGCONT)
+    histories_add_truth(p->machine, number == SIGSTOP ? "paused" : "resumed", NULL);
   if (number == SIGKILL)
     process_end(p, W_EXITCODE(0, SIGKILL));
   else if (number == SIGSTOP)

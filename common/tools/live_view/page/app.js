@@ -5,7 +5,7 @@ import { drawChart } from './chart.js';
 import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
 import { DemoProgress, closeDemoLists, demoButtons, isSetDemo, takePostponedDemo } from './demos.js';
-import { $, button, element, renew, say, showProblems, themeSwitch, withCommands } from './dom.js';
+import { $, button, element, renew, say, themeSwitch, withCommands } from './dom.js';
 import { headline, lostSentence } from './headline.js';
 import { timerTexts } from './injected.js';
 import { lessonOf } from './lessons.js';
@@ -23,7 +23,8 @@ import { connection, listen, order } from './stream.js';
 import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
-import { count, daemonsOf, duration, many, membersOf, primaryOf, rangeText, setViewUrl, shell, size } from './words.js';
+import { verdictBar } from './verdict.js';
+import { count, daemonsOf, duration, many, membersOf, primaryOf, rangeText, setViewUrl, shell, size, threeMembers } from './words.js';
 /** @import { Run } from './runs.js' */
 /** @import { Scene } from './headline.js' */
 /** @import { Lesson } from './lessons.js' */
@@ -38,6 +39,8 @@ const history = new History(), space = new Space($('space')), line = new TimeLin
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 const time = { at: 0, speed: 1, live: true, offset: 0, lastFrame: 0, rests: 0 };
 let ns = '', chosen = false;
+/** The first collection of the user that the page has seen in use. */
+let usedNs = '';
 
 /** The user's collection, while a demonstration shows another one. */
 let ownNs = '';
@@ -52,7 +55,7 @@ let wantsOverview = false;
 /** The user has started a demonstration that the replica set view draws. */
 let leadsToSet = false;
 let postponedDemo = takePostponedDemo();
-const progress = new DemoProgress($('demos'));
+const progress = new DemoProgress($('demos')), feedVerdict = verdictBar();
 
 let noticeTimer = 0;
 /** Shows a message. If it contains a command, it stays until the user closes it. @param {string | null} text */
@@ -95,6 +98,14 @@ function choose(name, byHand = false) {
   if (name) void order({ do: 'choose', ns: name });
 }
 
+/** Opens the first collection that a client uses, unless the user has chosen one. @param {Event} e */
+function followTraffic(e) {
+  if (chosen || usedNs || !['request', 'rate'].includes(e.type) || e.demo || Date.now() + time.offset - e.at > 5000) return;
+  const { collections, rate } = history.moment(Infinity), used = e.type === 'request' ? [e.ns] : Object.values(rate).flatMap(f => Object.keys(f.writesTo ?? {}));
+  const own = used.filter(name => collections?.includes(name) && isOfUser(name) && !isOfDemo(name));
+  if (own.length) choose(usedNs = own.includes(ns) ? ns : own[0]);
+}
+
 /** @param {Event} e */
 function onEvent(e) {
   history.add(e);
@@ -107,13 +118,15 @@ function onEvent(e) {
   progress.add(e);
   if (e.type === 'demo' && e.state !== 'begins') leadsToSet = false;
   // A set of one member has no election, and the map shows its outage best.
-  if (e.type === 'progress' && e.set && leadsToSet && membersOf(history.moment(Infinity), e.set).length > 1) {
+  if (e.type === 'progress' && e.set && leadsToSet) {
     leadsToSet = false;
-    location.assign(setViewUrl(e.set));
+    if (membersOf(history.moment(Infinity), e.set).length > 1) location.assign(setViewUrl(e.set));
+    else notice(`${e.set} has only one member, so no other member can take over. ${threeMembers}`);
   }
-  if (e.type === 'problems') showProblems(e);
+  feedVerdict(e);
   if (e.type === 'lookup') lookups[e.what] = e;
   if (e.type === 'change' && !chosen && time.live) choose(migratingElsewhere(history.moment(Infinity), ns, Date.now() + time.offset) ?? ns);
+  followTraffic(e);
   if (e.type === 'collections') {
     if (ns && !e.names.includes(ns) && chosen) chosen = false;
     const names = e.names.filter(isOfUser), own = names.filter((/** @type {string} */ name) => !isOfDemo(name)), preferred = own.length ? own : names;

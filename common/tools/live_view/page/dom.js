@@ -59,8 +59,3 @@ export function themeSwitch(onChange) {
   apply();
   return turn;
 }
-
-/** Shows the warnings of an event `problems` with their commands. @param {Record<string, any>} e */
-export function showProblems({ problems }) {
-  renew($('problems'), problems, () => problems.flatMap((/** @type {{text: string, commands: string[]}} */ p) => [element('p', p.text), ...p.commands.map(line => element('code', line))]));
-}

@@ -5,7 +5,7 @@ import { holdText } from './holds.js';
 import { delayText, lagText, reportedFaults } from './injected.js';
 import { wasRetried, writersOf } from './operations.js';
 import { rollbackNews } from './rollbacks.js';
-import { daemonsOf, duration, faultText, isAway, outageText, rangeText, rejectionText, setText, shardsOf, shell } from './words.js';
+import { daemonsOf, duration, faultText, isAway, many, outageText, rangeText, rejectionText, setText, shardsOf, shell } from './words.js';
 /** @import { Event, Moment, News, Request } from './state.js' */
 
 /** @type {Record<string, string>} */
@@ -69,6 +69,8 @@ function changeText(e, moment) {
     default: return null;
   }
 }
+
+const repeatMs = 10000;
 
 /** Adds a line, or replaces the line that has the same id. @param {News[]} news @param {News} line */
 const withLine = (news, line) => [line, ...news.filter(n => n.id !== line.id)].sort((a, b) => b.at - a.at);
@@ -162,9 +164,11 @@ export function newsOf(before, after, e) {
     case 'writer':
       return before.writer && e.restarts > before.writer.restarts ? add('The writer’s counts were reset, because its collection was emptied, dropped or replaced.', 'counts reset') : after.news;
     case 'stale': {
-      const text = rejectionText(after, e); // concurrent requests that are rejected together share a line
-      if (after.news.some(n => n.text === text && Math.abs(n.at - e.time) < 1000)) return after.news;
-      return withLine(after.news, { id: `${e.router} ${e.details.outcomeOf ?? e.details.id}`, at: e.time, text, mark: e.details.error ?? 'stale', bad: true, ns: e.details.ns });
+      // Equal rejections share a line, which counts them.
+      const text = rejectionText(after, e), id = `${e.router} ${e.details.outcomeOf ?? e.details.id}`;
+      const same = after.news.find(n => n.id !== id && n.text.replace(/ \(\S+ times\)$/, '') === text && Math.abs(n.at - e.time) < repeatMs), times = (same?.times ?? 0) + 1;
+      const line = { id: same?.id ?? id, at: same?.at ?? e.time, text: same ? `${text} (${many(times, 'time')})` : text, times, mark: e.details.error ?? 'stale', bad: true, ns: e.details.ns };
+      return withLine(after.news.filter(n => n.id !== id), line);
     }
     case 'request': {
       const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');

@@ -7,6 +7,7 @@ import { Archive } from './set_records.js';
 import { Wording } from './set_wording.js';
 import { connection, listen, pollRequests } from './stream.js';
 import { explained, showTipOfTarget } from './terms.js';
+import { verdictBar } from './verdict.js';
 import { many, setViewUrl } from './words.js';
 /** @import { Line, Origin, RequestList, RequestRecord } from './request_stories.js' */
 /** @import { PageEvent } from './set_records.js' */
@@ -102,8 +103,11 @@ function draw() {
   say($('older'), `Show more of the ${many(all.length - shown.length, 'earlier story', 'earlier stories')}`);
 }
 
+const feedVerdict = verdictBar();
+
 /** @param {PageEvent} e */
 function onEvent(e) {
+  feedVerdict(e);
   archive.add(e);
   if (e.type === 'change' && e.what.startsWith('moveChunk') && migrations.push(e) > 1000) migrations.shift();
   if (e.type !== 'hello') return;

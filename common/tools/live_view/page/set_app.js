@@ -1,6 +1,6 @@
 // The replica set view: it selects a set, a story and a step, and draws them whenever they change.
 import { setViewButtons } from './buttons.js';
-import { $, button, element, renew, say, showProblems, themeSwitch, withCommands } from './dom.js';
+import { $, button, element, renew, say, themeSwitch, withCommands } from './dom.js';
 import { drawLogs, drawPicture, measure, passageOf, prose } from './set_draw.js';
 import { layOut } from './set_layout.js';
 import { presentOf } from './set_present.js';
@@ -8,6 +8,9 @@ import { Archive } from './set_records.js';
 import { span } from './set_scene.js';
 import { storiesOf } from './set_story.js';
 import { connection, listen, order, pollRequests } from './stream.js';
+import { explainer, showTipOfTarget } from './terms.js';
+import { verdictBar } from './verdict.js';
+import { setViewUrl } from './words.js';
 /** @import { PageEvent, Recording } from './set_records.js' */
 /** @import { Story } from './set_scene.js' */
 
@@ -16,9 +19,9 @@ const archive = new Archive(), narrow = matchMedia('(max-width: 760px)');
 /**
  * `choice` is the id of a story, `live`, or `newest` while the view follows the newest story. `near` is a time from the address,
  * which selects a story until one happens after `selectedAt`.
- * `seen` is the newest story at the time of the user's choice. A later one ends that choice. `step` is -1 until the user or a replay selects one.
+ * `seen` is the newest story at the time of the user's choice. A later one ends that choice.
  */
-const view = { set: '', choice: 'newest', near: 0, selectedAt: 0, seen: '', shown: '', shownAt: 0, step: -1, replay: 0, offset: 0, pending: 0, hasMap: false };
+const view = { set: '', choice: 'newest', near: 0, selectedAt: 0, seen: '', shown: '', shownAt: 0, step: 0, replay: 0, offset: 0, pending: 0, hasMap: false };
 /** @type {Map<string, Story[]>} */
 const derived = new Map();
 
@@ -60,9 +63,9 @@ function notice(text) {
 /** @param {string} set */
 const setTitle = set => (set === 'config' ? 'Config servers' : `Replica set ${set}`);
 /** @param {Story} story */
-const clockOf = story => new Date(archive.origin + story.t).toLocaleTimeString('en-GB');
-/** The election is the default, because its step shows the most. @param {Story} story */
-const stepOf = story => Math.min(view.step < 0 ? 2 : view.step, story.steps.length - 1);
+const clockOf = story => (story.late ? 'by ' : '') + new Date(archive.origin + story.t).toLocaleTimeString('en-GB');
+/** @param {Story} story */
+const stepOf = story => Math.min(view.step, story.steps.length - 1);
 
 /** @param {Story | undefined} story @param {string} facts */
 function showBar(story, facts) {
@@ -102,8 +105,9 @@ function showStory(story) {
   $('previous').ariaDisabled = String(!selected);
   $('next').ariaDisabled = String(selected === last);
   $('replay').ariaPressed = String(!!view.replay);
+  const explain = explainer(true);
   renew($('lessons'), [story.steps.map(s => [s.says, s.bad]), selected], () => story.steps.map((s, i) => {
-    const item = passageOf(s.says, 'li', s.bad ? 'bad' : '');
+    const item = passageOf(s.says, 'li', s.bad ? 'bad' : '', narrow.matches ? explainer(true) : explain);
     item.prepend(element('i', `${i + 1}`));
     if (i === selected) item.ariaCurrent = 'step';
     item.onclick = () => goTo(i);
@@ -129,6 +133,16 @@ function showPresent({ logs, lanes, statuses, note, hints }) {
   renew($('results'), hints, () => hints.map(hint => passageOf(hint, 'p', 'box')));
 }
 
+/** Links to the failovers of other sets that are newer than the shown story. @param {Story | undefined} story */
+function showElsewhere(story) {
+  const since = Math.max(story?.t ?? -Infinity, now() - archive.origin - timelineMs);
+  const newer = archive.setNames().filter(set => set !== view.set).flatMap(set => {
+    const newest = newestOf(storiesIn(archive.of(set)));
+    return newest && newest.t > since ? [{ t: newest.t, text: `${clockOf(newest)} ${newest.mark}`, href: setViewUrl(set) }] : [];
+  }).sort((a, b) => b.t - a.t).slice(0, 3);
+  renew($('elsewhere'), newer, () => (newer.length ? ['In other sets:', ...newer.map(({ text, href }) => Object.assign(element('a', text, 'link'), { href }))] : []));
+}
+
 /** Marks the recent stories. A mark has a name if there is room before the next one. @param {Story | undefined} story */
 function showTimeline(story) {
   const width = $('marks').clientWidth, end = now() - archive.origin, all = stories().filter(s => s.t > end - timelineMs);
@@ -141,7 +155,7 @@ function showTimeline(story) {
     mark.style.left = `${x}px`;
     return mark;
   }));
-  say($('period'), all.length ? `Since ${clockOf(all[0])}. Select a mark to replay it.` : 'There was no election in the last ten minutes.');
+  say($('period'), all.length ? `Since ${clockOf(all[0])}. Select a mark to replay it.` : 'No record shows an election in the last ten minutes.');
 }
 
 function draw() {
@@ -151,13 +165,14 @@ function draw() {
   const story = currentStory(), present = presentOf(archive.sets.get(view.set), view.set);
   if ((story?.id ?? '') !== view.shown) {
     stopReplay();
-    Object.assign(view, { shown: story?.id ?? '', shownAt: story?.t ?? 0, step: -1 });
+    Object.assign(view, { shown: story?.id ?? '', shownAt: story?.t ?? 0, step: 0 });
   }
   const [what, why] = connection.lostSince && !story ? ['The page has lost its connection', 'It reconnects by itself. The logs below are the last known ones.'] : (story ?? present).headline;
   renew($('what'), what, () => prose(what));
-  renew($('why'), why, () => prose(why));
+  renew($('why'), why, () => prose(why, explainer(true)));
   document.body.classList.toggle('present', !story);
   showBar(story, present.facts);
+  showElsewhere(story);
   if (story) showStory(story);
   else showPresent(present);
   showTimeline(story);
@@ -204,6 +219,7 @@ function choose(choice) {
 
 /** @param {string} set @param {number} [near] */
 function selectSet(set, near = 0) {
+  derived.delete(set);
   Object.assign(view, { set, near, selectedAt: now(), choice: 'newest', shown: '' });
   history.replaceState(null, '', `#${new URLSearchParams({ set, ...near && { at: `${near}` } })}`);
   if (view.hasMap) void order({ do: 'choose_set', set });
@@ -216,12 +232,12 @@ function readAddress() {
   draw();
 }
 
-const turnTheme = themeSwitch(), feedButtons = setViewButtons(() => view.set, notice);
+const turnTheme = themeSwitch(), feedVerdict = verdictBar(), feedButtons = setViewButtons(() => view.set, notice);
 
 /** @param {PageEvent} e */
 function onEvent(e) {
   feedButtons(e);
-  if (e.type === 'problems') showProblems(e);
+  feedVerdict(e);
   if (e.type === 'hello') {
     Object.assign(view, { offset: e.at - Date.now(), hasMap: !!e.router });
     if (e.set || view.set) selectSet(e.set ?? view.set, view.near);
@@ -232,7 +248,8 @@ function onEvent(e) {
   }
   if (!archive.add(e)) return;
   // The live logs change at every probe. A story depends on them only while it is recent.
-  if (!e.set) derived.clear();
+  if (e.type === 'requests') derived.delete(view.set);
+  else if (!e.set) derived.clear();
   else if (e.type !== 'log' || archive.origin + (derived.get(e.set)?.at(-1)?.t ?? -Infinity) > e.at - 30000) derived.delete(e.set);
   drawSoon();
 }
@@ -256,6 +273,7 @@ $('set').onchange = () => {
   selectSet(/** @type {HTMLSelectElement} */ ($('set')).value);
   draw();
 };
+for (const type of ['pointerover', 'focusin']) document.addEventListener(type, showTipOfTarget);
 addEventListener('hashchange', readAddress);
 addEventListener('resize', draw);
 setInterval(drawSoon, 1000);

@@ -2,6 +2,8 @@
 import { element, withCommands } from './dom.js';
 import { halfBand } from './set_layout.js';
 import { tabulate } from './set_logs.js';
+import { explainer } from './terms.js';
+/** @import { Explainer } from './terms.js' */
 /** @import { Label, Measure, Picture, Strip, Stroke } from './set_layout.js' */
 /** @import { Cell, Logs, Row } from './set_logs.js' */
 /** @import { Lane, Passage, Status, Step } from './set_scene.js' */
@@ -78,14 +80,16 @@ export function drawPicture(picture, steps, selected, select) {
       ...picture.symbols.map(({ x, y, symbol }) => symbolOf(x, y, symbol)), ...picture.labels.flatMap(label => labelShapes(label, picture, selected))));
 }
 
-/** Returns text in which a member's name is never broken across lines. @param {string} text */
-export const prose = text => withCommands(text, part => part.split(/(\S*\w-\w\S*|--\w+|w: \S+)/).map((word, i) => (i % 2 && word.length < 26 ? element('span', word, 'whole') : word)));
+/** @param {string} text @returns {(Node | string)[]} */
+const unbroken = text => text.split(/(\S*\w-\w\S*|--\w+|w: \S+)/).map((word, i) => (i % 2 && word.length < 26 ? element('span', word, 'whole') : word));
+/** Returns text in which a member's name is never broken across lines. @param {string} text @param {Explainer} [explain] */
+export const prose = (text, explain = part => [part]) => withCommands(text, part => explain(part).flatMap(node => (typeof node === 'string' ? unbroken(node) : node)));
 
-/** @param {Passage} passage @param {string} name of the element @param {string} [kind] */
-export function passageOf([title, text], name, kind = '') {
+/** @param {Passage} passage @param {string} name of the element @param {string} [kind] @param {Explainer} [explain] */
+export function passageOf([title, text], name, kind = '', explain = explainer(true)) {
   const e = element(name, '', kind);
-  e.appendChild(element('b')).append(...prose(title));
-  e.append(' ', ...prose(text));
+  e.appendChild(element('b')).append(...prose(title, explain));
+  e.append(' ', ...prose(text, explain));
   return e;
 }
 
@@ -107,7 +111,11 @@ function legendOf(rows) {
   const items = [['entry applied', 'applied'], ['entry stored', 'only stored'], rows.some(row => row.cells.some(cell => cell.fresh)) && ['entry applied fresh', 'new term'],
     has('pending') && ['entry pending', 'visible without a majority'],
     ['point commit', 'commit point, as the member knows it'], rows.some(row => row.majority >= 0) && ['point majority', 'majority point']];
-  for (const [kind, text] of items.filter(item => !!item)) legend.appendChild(element('span')).append(element('i', '', kind), text);
+  for (const [kind, text] of items.filter(item => !!item)) {
+    const label = element('div');
+    label.append(...explainer(true)(text));
+    legend.appendChild(element('span')).append(element('i', '', kind), label);
+  }
   return legend;
 }
 

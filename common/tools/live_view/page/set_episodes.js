@@ -1,13 +1,14 @@
 // Divides the records of a set into episodes, and finds the facts of each. Nothing here depends on the fault that a user has requested.
 import { refusalsOf, repliesOf, roundsOf } from './set_ballots.js';
 import { isSuspicion, Life, reignsOf } from './set_lives.js';
+import { onsetOf } from './set_onset.js';
 /** @import { RequestRecord, RequestStep } from './request_stories.js' */
 /** @import { Round } from './set_ballots.js' */
 /** @import { Absence, Reign } from './set_lives.js' */
+/** @import { Cause, Onset } from './set_onset.js' */
 /** @import { ClientRequest, Fact, Recording } from './set_records.js' */
 
 /**
- * @typedef {'exit' | 'silence' | 'handover' | 'step down' | 'restart' | 'start' | 'unknown'} Cause How the members learned that they needed a primary.
  * @typedef {{t: number, index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Record<string, any>}} LastWrite The last entry that a majority stored before the fault.
  *   `holders` are the secondaries' records of it, and `acknowledged` names its `command` if the router or the writer has received its reply.
  * @typedef {{host: string, lastWrite?: Fact, lost?: Fact, found?: Fact}} Routing
@@ -26,6 +27,9 @@ import { isSuspicion, Life, reignsOf } from './set_lives.js';
  * @property {Reign} [next]
  * @property {number} heard the last message of the old primary
  * @property {number} fault the start of the outage, as exactly as it is known
+ * @property {boolean} dated true if the records prove `fault`, so that durations may count from it
+ * @property {boolean} [late] true if the fault can be much older than `fault`
+ * @property {Fact} [trigger] the record of the handover or of the step-down
  * @property {number} asked the start of the election
  * @property {number} [end] of a doubt
  * @property {number} until the start of the next episode
@@ -40,38 +44,12 @@ import { isSuspicion, Life, reignsOf } from './set_lives.js';
  * @property {RequestRecord & {t: number}} [example] the first of them that began in the picture's router before the outage ended
  * @property {ClientRequest} [insert] the writer's insert that waited for this failover
  * @property {Comeback} [comeback]
+ * @property {boolean} [departs] true if the old primary has shut down, and no record shows its return
  */
 
+/** The members notice a failure within about this time after the last message. */
+const onsetMs = 1000;
 const failoverErrors = /HostUnreachable|Network|Socket|NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/;
-
-/** Returns when the members last heard a primary. The winner's record counts, because a minority may have heard it for longer. @param {Fact[]} facts @param {Reign} old @param {string} [winner] */
-function lastHeard(facts, old, winner) {
-  const silences = facts.filter(f => f.peer === old.host && f.silenceMs !== undefined && f.term === old.term);
-  const own = silences.findLast(f => f.host === winner);
-  return own ? own.t - own.silenceMs : Math.max(...silences.map(f => f.t - f.silenceMs));
-}
-
-/**
- * Returns the cause and the start of an outage.
- * @param {Fact[]} facts between the two leaderships @param {Reign | undefined} old @param {Reign | undefined} next
- * @param {Life} [life] of the old primary @returns {{cause: Cause, heard: number, fault: number}}
- */
-function onsetOf(facts, old, next, life) {
-  const at = (/** @type {Cause} */ cause, /** @type {number} */ t) => ({ cause, heard: t, fault: t });
-  if (!old) return at(facts.some(f => f.lastTerm <= 1) ? 'start' : 'unknown', facts.find(f => f.kind !== 'last_append')?.t ?? next?.t ?? 0);
-  const failed = facts.findLast(f => f.kind === 'transfer_failed')?.t ?? -Infinity, heard = lastHeard(facts, old, next?.host);
-  const received = facts.find(f => f.kind === 'transfer_received' && f.accepted && f.peer === old.host && f.t > failed);
-  const transfer = facts.findLast(f => f.kind === 'transfer' && f.host === old.host && f.t > failed && f.t < (received?.t ?? 0)) ?? received;
-  if (transfer && !(heard > transfer.t + 1000)) return at('handover', transfer.t);
-  const resigned = facts.find(f => f.kind === 'stepped_down' && f.host === old.host && f.reason !== 'higher_term');
-  if (resigned && (heard === -Infinity || resigned.t - heard < 300) && resigned.t < (next?.t ?? Infinity)) return at('step down', Math.min(resigned.t, heard === -Infinity ? Infinity : heard));
-  const restart = facts.find(f => f.kind === 'started' && f.host === old.host);
-  if (heard === -Infinity && restart) return { cause: 'restart', heard: (life?.runs.findLast(run => run.to < restart.t)?.to ?? restart.t) + 1e-3, fault: restart.t };
-  if (heard === -Infinity) return at('unknown', facts.find(f => f.kind === 'timeout' || f.kind === 'vote_requested')?.t ?? next?.t ?? old.t);
-  const about = facts.filter(f => f.peer === old.host && f.t >= heard), refused = about.find(f => f.kind === 'connection_refused');
-  if (!refused || about.some(f => f.kind === 'timeout' && f.reason === 'silence' && f.t < refused.t)) return at('silence', heard);
-  return { cause: 'exit', heard, fault: (about.find(f => f.kind === 'connection_closed' && f.t > refused.t - 1000) ?? refused).t };
-}
 
 /** @param {Episode} e @returns {Routing | undefined} */
 function routingOf({ recording, heard, until, next, met }) {
@@ -116,13 +94,16 @@ function entryOf(copies, { t, ms }) {
 }
 
 /** @param {Episode} e @returns {LastWrite | undefined} */
-function lastWriteOf({ facts, old, voters, config, routing, insert, heard, asked, next }) {
+function lastWriteOf({ recording, facts, old, voters, config, routing, insert, heard, asked, next }) {
   if (!old) return undefined;
   const isVoter = (/** @type {Fact} */ f) => config.some(m => m.host === f.host && m.votes);
   const copies = facts.filter(f => f.kind === 'last_append' && f.peer === old.host && f.entryTerm === old.term && f.t <= (next?.t ?? asked + 60000));
   const holdersOf = (/** @type {number} */ index) => [...new Set(copies.filter(f => f.last >= index).map(f => f.host))]
     .map(host => /** @type {Fact} */ (copies.find(f => f.host === host && f.index === index) ?? copies.findLast(f => f.host === host)));
-  const safe = copies.filter(f => 2 * (holdersOf(f.index).filter(isVoter).length + 1) > voters || f.commit >= f.index).sort((a, b) => b.index - a.index);
+  // A primary sends an entry before it has stored it, so its own copy counts only if the entry has survived.
+  const hasSurvived = (/** @type {Fact} */ f) => !!next?.won && next.won.last >= f.index && next.won.lastTerm === f.entryTerm;
+  const isReplied = (/** @type {Fact} */ f) => !next && String(f.ts) === String(routing?.lastWrite?.ts ?? '') && !recording.readings.some(r => r.rollbacks);
+  const safe = copies.filter(f => 2 * (holdersOf(f.index).filter(isVoter).length + Number(hasSurvived(f) || isReplied(f))) > voters || f.commit >= f.index).sort((a, b) => b.index - a.index);
   const acknowledged = routing ? safe.find(f => f.ts && String(f.ts) === String(routing.lastWrite?.ts)) : insert?.previous && entryOf(safe, insert.previous), entry = acknowledged ?? safe[0];
   return entry && { t: Math.min(heard, entry.t - entry.receivedAgo), index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && (routing?.lastWrite ?? { command: 'insert' }) };
 }
@@ -139,10 +120,14 @@ function rollbackOf({ readings, latest }, own, from, until) {
   return before && all.filter(r => r.t < until).flatMap(r => r.rollbacks).find(r => r.id > known);
 }
 
+/** Returns the old primary's processes that began to shut down before the election. @param {Fact[]} facts @param {Reign} old @param {Reign} next */
+const stoppedRuns = (facts, old, next) => facts.filter(f => f.host === old.host && f.t > old.t && f.t < next.t && (f.kind === 'stopping' || (f.kind === 'transfer' && f.reason === 'shutdown'))).map(f => f.run);
+
 /** @param {Episode} e @returns {Comeback | undefined} */
 function comebackOf({ recording, facts, old, next, until }) {
   if (!old || !next || old.host === next.host) return undefined;
-  const own = facts.filter(f => f.host === old.host), following = own.find(f => f.kind === 'following' && f.term === next.term);
+  // A primary that shuts down follows its successor for a moment, which is no return.
+  const stopped = stoppedRuns(recording.facts, old, next), own = facts.filter(f => f.host === old.host && !stopped.includes(f.run)), following = own.find(f => f.kind === 'following' && f.term === next.term);
   if (!following) return undefined;
   // Messages that have waited in a buffer report an old commit point, so `caught_up` can precede the first new entry.
   const since = own.filter(f => f.run === following.run && f.term === next.term && f.t >= following.t);
@@ -151,9 +136,19 @@ function comebackOf({ recording, facts, old, next, until }) {
   const learned = own.find(f => f.term === next.term && f.run === following.run) ?? following, t = Math.min(woke?.t ?? Infinity, learned.t);
   return {
     t, facts: own.filter(f => f.t >= t && f.t <= end.t), restarted: own.some(f => f.kind === 'started' && f.t <= following.t),
-    discarded: own.filter(f => f.kind === 'discarded' && f.term === next.term), rollback: rollbackOf(recording, own, t, until),
+    discarded: own.filter(f => f.kind === 'discarded' && f.term > old.term && f.term <= next.term), rollback: rollbackOf(recording, own, t, until),
     refused: facts.find(f => f.kind === 'stale_append' && f.peer === old.host && f.t > t - 1000 && f.t < end.t + 1000),
   };
+}
+
+/** Returns true if the old primary has shown that it ran while the others could not hear it. @param {Episode} e */
+function ranOn({ recording, facts, old, next, fault, lives }) {
+  if (!old) return false;
+  const noticed = facts.find(isSuspicion)?.t ?? fault;
+  const signs = [...[...facts, ...recording.readings].filter(f => f.host === old.host && f.term === old.term && f.t > fault + onsetMs / 2 && (f.t < noticed || f.reason === 'no_majority')),
+    ...recording.sightings.filter(s => s.host === old.host && s.role.endsWith('cut off') && s.t > fault && s.t < fault + 3 * onsetMs),
+    ...recording.requests.filter(r => r.member === old.host && !r.error && r.t > fault && r.t < (next?.t ?? Infinity))];
+  return signs.some(({ t }) => !lives.get(old.host)?.absences.some(a => a.to > fault && a.from < t));
 }
 
 /** Returns the start of the election. A pre-vote that fails because the voter still has a primary belongs to the detection. @param {Episode} e */
@@ -165,13 +160,13 @@ function electionStart({ rounds, final, old, next, fault }) {
 
 /**
  * @typedef {{recording: Recording, lives: Map<string, Life>, rounds: Round[]}} Survey
- * @typedef {{kind: Episode['kind'], old?: Reign, next?: Reign, cause: Cause, heard: number, fault: number, end?: number}} Outline
+ * @typedef {Onset & {kind: Episode['kind'], old?: Reign, next?: Reign, end?: number}} Outline
  * @param {Survey} survey @param {Outline} outline @param {number} until @returns {Episode}
  */
 function episodeOf({ recording, lives, rounds: all }, outline, until) {
   const { old, next, heard, fault } = outline, end = outline.end ?? (next ? next.t : until);
   const facts = recording.facts.filter(f => f.t >= heard - 1e-3 && f.t < until), config = recording.configAt(next?.t ?? heard);
-  const rounds = all.filter(r => r.t >= heard && r.t <= end);
+  const rounds = all.filter(r => r.t >= heard && r.t <= end && r.ballots[0].term <= (next?.term ?? Infinity));
   const involved = [...facts.filter(f => f.t <= end).map(f => f.host), ...rounds.flatMap(r => [r.host, ...repliesOf(r).map(x => x.peer)]), old?.host ?? [], next?.host ?? []];
   /** @type {Episode} */
   const e = {
@@ -180,11 +175,14 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
     final: rounds.findLast(r => r.host === next?.host && r.ballots.some(b => !b.preVote && b.term === next.term)),
   };
   e.asked = electionStart(e);
-  const absences = old ? lives.get(old.host)?.absences.filter(a => a.kind !== 'unknown' && a.to > fault && a.from < Math.min(e.asked, end) + 1e-3) : [];
-  e.absence = e.cause === 'handover' ? undefined : absences?.find(a => (a.kind === 'exited') === (e.cause === 'exit')) ?? absences?.[0];
+  // A later failure of the old primary is not the cause of this outage.
+  const absences = old ? lives.get(old.host)?.absences.filter(a => a.kind !== 'unknown' && a.to > fault && a.from < Math.min(e.asked, end, fault + onsetMs) + 1e-3) : [];
+  const isFitting = (/** @type {Absence} */ a) => (e.cause === 'exit' ? a.kind === 'exited' : e.cause !== 'silence' || (a.kind !== 'exited' && (a.kind !== 'stalled' || a.to > fault + onsetMs / 2)));
+  e.absence = e.trigger ? undefined : absences?.filter(isFitting).sort((a, b) => a.from - b.from)[0];
   if (e.kind === 'doubt') return e;
-  e.isolated = e.cause === 'silence' && !e.absence && !!old && lives.get(old.host)?.isRecorded(Math.min(e.asked, facts.at(-1)?.t ?? e.asked));
+  e.isolated = e.cause === 'silence' && !e.absence && ranOn(e);
   e.comeback = comebackOf(e);
+  e.departs = !e.comeback && !!old && !!next && stoppedRuns(recording.facts, old, next).length > 0;
   if (old) e.met = requestsMeeting(e);
   e.routing = routingOf(e);
   e.example = exampleOf(e);
@@ -195,9 +193,9 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
 
 /** Returns true if there is evidence that the last known primary has lost its role. @param {Survey} survey @param {Reign} reign @param {Fact[]} facts since its election */
 function isOver({ recording, lives }, reign, facts) {
-  const life = lives.get(reign.host), { role, term } = life?.roleAt(Infinity) ?? {};
-  if (facts.some(f => f.term > reign.term) || (role !== 'unknown' && (role !== 'primary' || term !== reign.term))) return true;
-  if (life?.absenceAt(Number.MAX_VALUE)?.kind === 'exited') return true;
+  const life = lives.get(reign.host), { role, term } = life?.roleAt(Infinity) ?? {}, holdsOffice = role === 'primary' || (role === 'elected' && !reign.served);
+  if (facts.some(f => f.term > reign.term) || (role !== 'unknown' && (!holdsOffice || term !== reign.term))) return true;
+  if (life?.absences.some(a => a.kind === 'exited' && a.from > reign.t && a.to === Infinity)) return true;
   const doubters = [...new Set(facts.filter(isSuspicion).map(f => f.host))].filter(host => {
     const last = facts.findLast(f => f.host === host && (isSuspicion(f) || f.kind === 'following'));
     return last?.kind !== 'following';
@@ -213,7 +211,7 @@ function doubtsOf(reign, facts) {
     const heard = Math.max(reign.t, f.t - (f.silenceMs ?? 0)), before = doubts.at(-1);
     const end = facts.find(x => x.kind === 'following' && x.host === f.host && x.t > f.t)?.t ?? facts.at(-1)?.t ?? f.t;
     if (before && heard <= (before.end ?? 0)) before.end = Math.max(before.end ?? 0, end);
-    else doubts.push({ kind: 'doubt', old: reign, cause: 'silence', heard, fault: heard, end });
+    else doubts.push({ kind: 'doubt', old: reign, cause: 'silence', heard, fault: heard, dated: false, end });
   }
   return doubts;
 }
@@ -224,16 +222,17 @@ export function episodesOf(recording) {
   const { facts } = recording, reigns = reignsOf(recording);
   const hosts = new Set([...facts.flatMap(f => [f.host, f.peer ?? f.host]), ...[...recording.readings, ...recording.latest.values()].flatMap(r => r.members?.map((/** @type {any} */ m) => m.host) ?? []), ...recording.probes.keys()]);
   const lives = new Map([...hosts].map(host => [host, new Life(recording, reigns, host)])), survey = { recording, lives, rounds: roundsOf(facts, lives) };
-  const isPending = (/** @type {Reign} */ r) => r === reigns.at(-1) && !r.won?.caretaker && lives.get(r.host)?.roleAt(Infinity).role === 'elected';
-  const primaries = reigns.filter(r => r.established || isPending(r));
+  const primaries = reigns.filter(r => r.established);
+  const entryTerms = [...new Set([...facts.map(f => f.lastTerm), ...recording.readings.flatMap(r => r.terms?.map((/** @type {number[]} */ run) => run[1]) ?? [])])];
   /** @type {Outline[]} */
   const outlines = [];
   for (const [i, next] of [...primaries, undefined].entries()) {
-    const old = primaries[i - 1], between = facts.filter(f => f.t >= (old?.t ?? -Infinity) && f.t <= (next?.t ?? Infinity));
-    const happened = next ? !!old || !!next.won : old && isOver(survey, old, between), onset = happened ? onsetOf(between, old, next, lives.get(old?.host)) : undefined;
-    if (onset && old) onset.heard = Math.max(onset.heard, old.t);
-    if (onset) onset.fault = Math.max(onset.fault, onset.heard);
-    if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))));
+    const known = primaries[i - 1], between = facts.filter(f => f.t >= (known?.t ?? -Infinity) && f.t <= (next?.t ?? Infinity));
+    // Entries of a term without a known leader show that the records have missed a primary.
+    const isMissed = (/** @type {number} */ term) => term > known.term && term < (next?.term ?? Infinity) && !reigns.some(r => r.term === term);
+    const old = known && !entryTerms.some(isMissed) ? known : undefined, happened = next ? !!old || !!next.won : old && isOver(survey, old, between);
+    const onset = happened ? onsetOf({ recording, lives, facts: between, old, next }) : undefined;
+    if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))).filter(d => !onset || (d.end ?? 0) < onset.heard));
     if (onset) outlines.push({ kind: next ? 'failover' : 'outage', old, next, ...onset });
   }
   return outlines.map((outline, i) => episodeOf(survey, outline, outlines.slice(i + 1).find(o => o.kind !== 'doubt')?.heard ?? Infinity));

@@ -1,18 +1,22 @@
 // Derives when each member was running and in which role, and when it was absent.
+import { isFailure } from './set_records.js';
 /** @import { Fact, Recording } from './set_records.js' */
 
 /**
- * @typedef {{host: string, term: number, t: number, won?: Fact, writable?: Fact, established: boolean}} Reign
- *   The leadership of one term. It is established if its leader became writable, or may have without a surviving record.
+ * @typedef {{host: string, term: number, t: number, won?: Fact, writable?: Fact, served: boolean, established: boolean}} Reign
+ *   The leadership of one term. `served` is true if a record shows its leader as the primary. It is established unless the records show that it never got that far.
  * @typedef {{from: number, to: number, kind: 'exited' | 'stalled' | 'silent' | 'unknown', word: string}} Absence
  *   `word` is the most exact description that the evidence supports.
  */
 
 /** These records name the leader of their own term as their peer. */
-const namesLeader = ['following', 'first_append', 'caught_up', 'connection_closed', 'connection_refused', 'transfer_received'];
+const namesLeader = ['following', 'first_append', 'caught_up', 'connection_closed', 'connection_refused'];
 /** These records precede the one that explains a new role, but already have that role. */
 const anticipating = ['last_append', 'vote_received'];
-const failedProbes = ['unreachable', 'unresponsive'];
+/** These records follow a message of their peer. */
+const provesPeerRan = ['following', 'first_append', 'append_acknowledged', 'vote_received', 'vote_answered', 'vote_ignored'];
+/** The launcher's state explains a failure only if the page has learned of both within this time. */
+const sameFailureMs = 3000;
 
 /** @param {Fact} f */
 export const leads = f => f.role === 'primary' || f.role === 'elected';
@@ -20,21 +24,25 @@ export const leads = f => f.role === 'primary' || f.role === 'elected';
 export const isSuspicion = f => (f.kind === 'timeout' && ['silence', 'exit'].includes(f.reason)) || (f.kind === 'postponed' && f.reason === 'failover_time');
 
 /** Returns the known leaderships by term. @param {Recording} recording @returns {Reign[]} */
-export function reignsOf({ facts }) {
+export function reignsOf({ facts, readings }) {
   /** @type {Map<number, Reign>} */
   const reigns = new Map();
   for (const f of facts) {
     const host = leads(f) ? f.host : namesLeader.includes(f.kind) || isSuspicion(f) ? f.peer : undefined;
     if (!host || (!leads(f) && f.kind !== 'following' && f.kind !== 'first_append' && [...reigns.keys()].some(term => term > f.term))) continue;
     /** @type {Reign} */
-    const reign = reigns.get(f.term) ?? { host, term: f.term, t: f.t - (f.peer === host ? f.silenceMs ?? 0 : 0), established: false };
+    const reign = reigns.get(f.term) ?? { host, term: f.term, t: f.t - (f.peer === host ? f.silenceMs ?? 0 : 0), served: false, established: false };
     reigns.set(f.term, reign);
     if (f.kind === 'won') Object.assign(reign, { host, t: f.t, won: f });
     if (f.kind === 'writable') reign.writable ??= f;
-    reign.established ||= f.role === 'primary';
+    reign.served ||= f.role === 'primary';
   }
   const all = [...reigns.values()].sort((a, b) => a.term - b.term);
-  for (const reign of all) reign.established ||= !reign.won;
+  for (const reign of all) {
+    const { won, host, term } = reign;
+    reign.served ||= readings.some(r => r.host === host && r.term === term && r.role === 'primary');
+    reign.established = reign.served || !won || (!won.caretaker && !facts.some(f => f.run === won.run && f.t > won.t && !leads(f)));
+  }
   return all;
 }
 
@@ -42,7 +50,7 @@ export function reignsOf({ facts }) {
 function heardAt({ facts }, host) {
   return facts.filter(f => f.peer === host).flatMap(f => {
     if (f.silenceMs !== undefined) return [f.t - f.silenceMs];
-    return ['following', 'first_append', 'append_acknowledged', 'vote_received'].includes(f.kind) ? [f.t] : [];
+    return provesPeerRan.includes(f.kind) ? [f.t] : [];
   });
 }
 
@@ -60,27 +68,35 @@ export function runsOf({ facts, runs }, host) {
  * @returns {Absence[]}
  */
 function absencesBetween(recording, host, from, to, restarts) {
-  const about = recording.facts.filter(f => f.peer === host && f.t > from && f.t < to), heard = heardAt(recording, host).filter(t => t > from && t < to);
-  const seen = recording.sightings.filter(s => s.host === host && s.t > from && s.t < to), has = (/** @type {string} */ role) => seen.some(s => s.role === role);
+  const isInside = (/** @type {number} */ t) => t > from && t < to, seen = recording.sightings.filter(s => s.host === host && isInside(s.t));
+  const about = recording.facts.filter(f => f.peer === host && isInside(f.t)), failures = seen.filter(s => isFailure(s.role) || s.role === 'launcher killed' || s.role === 'launcher paused');
+  const heard = [...heardAt(recording, host).filter(isInside), ...seen.filter(s => !isFailure(s.role) && !s.role.startsWith('launcher ')).map(s => s.t)];
+  const backAfter = (/** @type {number} */ t) => Math.min(to, ...heard.filter(x => x > t + 1)), signBefore = (/** @type {number} */ t) => Math.max(from, ...heard.filter(x => x <= t));
+  const has = (/** @type {string} */ role, /** @type {number} */ since, /** @type {number} */ until) => failures.some(s => s.role === role && s.t > since && s.t < until);
   /** @type {Absence[]} */
   const absences = [];
-  // The member may have come back without leaving records, so each suspicion lasts only until it is heard again.
+  // The member may have come back without leaving records, so each absence lasts only until it is heard again.
   for (const f of about.filter(x => x.kind === 'connection_refused' || (isSuspicion(x) && x.reason !== 'exit'))) {
-    const closed = about.findLast(x => x.kind === 'connection_closed' && x.host === f.host && x.t <= f.t), exited = f.kind === 'connection_refused';
-    const noticed = exited ? Math.min(...about.filter(x => x.kind === 'connection_closed' && x.term === f.term && x.t > (closed ?? f).t - 200).map(x => x.t), f.t) : f.t;
-    const lastSign = Math.max(from, ...heard.filter(t => t <= noticed)), back = Math.min(to, ...heard.filter(t => t > f.t + 1));
-    if (!exited && absences.some(a => a.from <= f.t && f.t < a.to)) continue;
-    if (exited && lastSign > -Infinity) absences.push({ from: lastSign, to: noticed, kind: 'unknown', word: 'unknown' });
-    if (exited) absences.push({ from: noticed, to: back, kind: 'exited', word: has('launcher killed') ? 'killed' : 'exited' });
-    else absences.push({ from: lastSign, to: back, kind: 'silent', word: has('launcher paused') ? 'paused' : has('launcher killed') ? 'killed' : 'silent' });
+    const closed = about.findLast(x => x.kind === 'connection_closed' && x.host === f.host && x.t <= f.t), refused = f.kind === 'connection_refused';
+    const noticed = refused ? Math.min(...about.filter(x => x.kind === 'connection_closed' && x.term === f.term && x.t > (closed ?? f).t - 200).map(x => x.t), f.t) : f.t;
+    const lastSign = signBefore(noticed), back = backAfter(f.t), soon = Math.min(back, f.t + sameFailureMs);
+    if (absences.some(a => a.from <= f.t && f.t < a.to && (!refused || a.kind === 'exited'))) continue;
+    if (refused) {
+      // A firewall can refuse connections too. The exit is certain if the member was next seen dead or starting, while the witness was still observed.
+      const deadAt = Math.min(restarts && back === to ? to : Infinity, ...failures.filter(s => s.role === 'unreachable' && s.t > lastSign && s.t < back).map(s => s.t));
+      const isDead = deadAt < soon + 1 || (recording.runs.get(f.run)?.seenAt ?? -Infinity) > deadAt - 1000;
+      if (lastSign > -Infinity && !absences.some(a => a.to > noticed)) absences.push({ from: lastSign, to: noticed, kind: 'unknown', word: 'unknown' });
+      absences.push({ from: noticed, to: back, kind: 'exited', word: has('launcher killed', lastSign, soon) ? 'killed' : isDead ? 'exited' : 'exited or cut off' });
+    } else absences.push({ from: lastSign, to: back, kind: 'silent', word: has('launcher paused', lastSign, Math.min(soon, lastSign + sameFailureMs)) ? 'paused' : 'silent' });
   }
-  const lastSign = Math.max(from, ...heard), failure = seen.find(s => s.t > lastSign && failedProbes.includes(s.role));
-  if (!absences.some(a => a.to === to) && (restarts || failure)) {
-    const word = has('launcher killed') ? 'killed' : has('launcher paused') ? 'paused' : failure?.role === 'unresponsive' ? 'silent' : failure?.role;
-    const since = failure?.t ?? to;
-    absences.push({ from: lastSign, to: since, kind: 'unknown', word: 'unknown' });
-    if (word) absences.push({ from: since, to, kind: word === 'killed' ? 'exited' : 'silent', word });
+  for (const { t, role } of failures) {
+    const back = backAfter(t), soon = Math.min(back, t + sameFailureMs), isKilled = role === 'launcher killed' || (role === 'unreachable' && has('launcher killed', t, soon));
+    if (absences.some(a => a.kind !== 'unknown' && a.from <= t && t < a.to && (!isKilled || a.kind === 'exited'))) continue;
+    const word = isKilled ? 'killed' : role === 'unreachable' ? role : has('launcher paused', t - 1, soon) ? 'paused' : 'silent';
+    if (!absences.some(a => a.to > signBefore(t) && a.from < t)) absences.push({ from: signBefore(t), to: t, kind: 'unknown', word: 'unknown' });
+    absences.push({ from: t, to: back, kind: isKilled ? 'exited' : 'silent', word });
   }
+  if (restarts && !absences.some(a => a.to === to)) absences.push({ from: signBefore(to), to, kind: 'unknown', word: 'unknown' });
   return absences;
 }
 
@@ -89,8 +105,8 @@ export function absencesOf(recording, host) {
   const runs = runsOf(recording, host);
   /** @type {Absence[]} */
   const stalls = recording.facts.filter(f => f.host === host && f.kind === 'stood_still').map(f => {
-    const paused = recording.sightings.some(s => s.host === host && s.role === 'launcher paused' && s.t > f.t - f.ms - 1000 && s.t < f.t);
-    return { from: f.t - f.ms, to: f.t, kind: 'stalled', word: paused ? 'paused' : 'stalled' };
+    const paused = recording.sightings.some(s => s.host === host && s.role === 'launcher paused' && s.t > f.t - f.ms && s.t < f.t);
+    return { from: f.t - f.ms, to: f.t, kind: 'stalled', word: paused ? 'paused' : 'stood still' };
   });
   const gaps = [...runs, null].flatMap((run, i) => absencesBetween(recording, host, runs[i - 1]?.to ?? -Infinity, run?.from ?? Infinity, !!run?.started));
   return [...stalls, ...gaps].filter(a => a.from < a.to).sort((a, b) => Number(b.kind === 'exited') - Number(a.kind === 'exited') || a.from - b.from);
@@ -116,6 +132,9 @@ export class Life {
   /** Returns the role and the term at a time, if the member was running. @param {number} t @returns {{role: string, term?: number}} */
   roleAt(t) {
     const own = this.facts.findLast(f => f.t <= t && !anticipating.includes(f.kind)), reign = this.reigns.findLast(r => r.t <= t);
+    // A member that has been absent since the last evidence of its role can have any role now.
+    const knownAt = Math.max(own?.t ?? -Infinity, reign?.t ?? -Infinity);
+    if (!this.isRecorded(t) && this.absences.some(a => a.kind !== 'stalled' && a.from >= knownAt && a.to <= t)) return { role: 'unknown' };
     if (reign && !reign.won && reign.term > (own?.term ?? 0)) return { role: 'primary', term: reign.term };
     if (own) return { role: own.kind === 'started' ? 'follower' : own.role, term: own.term };
     const next = this.facts[0]; // the ring has overwritten the earlier records

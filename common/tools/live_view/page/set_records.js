@@ -19,6 +19,11 @@
 const maxRecords = 1024, maxRuns = 200, maxListed = 4000;
 const { compare } = new Intl.Collator('en', { numeric: true });
 
+/** Returns a member's role. If only the observer cannot reach it, the other members know that role. @param {PageEvent} probe @returns {string} */
+export const roleOf = probe => probe.peersSee ?? probe.role;
+/** Returns true for the role of a member that did not answer a probe. @param {string} role */
+export const isFailure = role => role === 'unreachable' || role === 'unresponsive';
+
 /** @template T @param {T[]} list @param {T} item */
 function keep(list, item) {
   if (list.push(item) > maxListed) list.splice(0, maxListed / 4);
@@ -66,19 +71,24 @@ export class Recording {
     /** @type {ClientRequest[]} The requests of the demonstrations. */ this.requests = [];
     /** @type {ClientRequest[]} The writer's slowest insert of each quarter second. */ this.inserts = [];
     /** @type {{t: number, lost: number}[]} */ this.checks = [];
-    /** @type {PageEvent | null} */ this.health = null;
     /** @type {Fact[]} The members' records by time. */ this.facts = [];
     /** @type {Fact[]} */ this.routerFacts = [];
     this.unsorted = false;
   }
 
   /** @param {string} host */
-  nameOf(host) { return this.probes.get(host)?.name ?? this.archive.nameOf(host) ?? this.names.get(host) ?? host; }
+  nameOf(host) { return this.archive.nameOf(host) ?? this.probes.get(host)?.name ?? this.names.get(host) ?? host; }
 
   /** Returns the members' settings at a time, or the nearest known ones. @param {number} t @returns {Record<string, any>[]} */
   configAt(t) {
     const newest = [...this.latest.values()].sort((a, b) => a.term - b.term || a.t - b.t).at(-1);
     return (this.readings.find(r => r.t >= t && r.role === 'primary') ?? newest)?.members ?? [...this.probes.keys()].map(host => ({ host, votes: 1 }));
+  }
+
+  /** Returns true if a member did not answer its latest probe. @param {string} host */
+  isAway(host) {
+    const probe = this.probes.get(host);
+    return !!probe && isFailure(roleOf(probe));
   }
 
   /** @param {Iterable<string>} hosts */
@@ -91,7 +101,7 @@ export class Recording {
     this.facts = of(false);
     alignClocks(this.facts);
     this.routerFacts = of(true);
-    for (const list of [this.facts, this.routerFacts, this.readings]) list.sort((a, b) => a.t - b.t);
+    for (const list of [this.facts, this.routerFacts, this.readings, this.sightings]) list.sort((a, b) => a.t - b.t);
     this.unsorted = false;
   }
 
@@ -122,7 +132,10 @@ export class Recording {
   }
 
   /** @param {string} host @param {string} role @param {number} t */
-  addSighting(host, role, t) { keep(this.sightings, { t, host, role }); }
+  addSighting(host, role, t) {
+    keep(this.sightings, { t, host, role });
+    this.unsorted = true;
+  }
 }
 
 export class Archive {
@@ -154,8 +167,9 @@ export class Archive {
 
   /** @param {PageEvent} e */
   addProbe(e) {
-    const recording = this.of(e.set);
-    if (recording.probes.get(e.host)?.role !== e.role) recording.addSighting(e.host, e.role, e.at - this.origin);
+    const recording = this.of(e.set), role = roleOf(e), before = recording.probes.get(e.host);
+    // A probe needs seconds to time out. The observer's date of the failure is only an upper bound, but a closer one.
+    if (!before || roleOf(before) !== role) recording.addSighting(e.host, role, (before && !isFailure(roleOf(before)) && e.failed || e.at) - this.origin);
     if (!recording.probes.has(e.host) && this.launched.has(e.host)) recording.addSighting(e.host, `launcher ${this.launched.get(e.host)}`, e.at - this.origin);
     recording.probes.set(e.host, e);
   }
@@ -189,7 +203,7 @@ export class Archive {
       case 'member': this.addProbe(e); break;
       case 'launcher': this.addLauncher(e); break;
       case 'router_states': this.routers = e.routers; break;
-      case 'health': this.of(e.set).health = e; break;
+      case 'roster': for (const { probes } of this.sets.values()) for (const host of probes.keys()) if (!e.hosts.includes(host)) probes.delete(host); break;
       case 'demo_request': keep(this.of(e.set).requests, request(e)); break;
       case 'writer_set': keep(this.of(e.set).inserts, { ...request(e.longest), previous: request(e.previous) }); break;
       case 'writer_checked': keep(this.of(e.set).checks, { t: e.through - origin, lost: e.lost }); break;

@@ -32,8 +32,8 @@ export function statusAt(e, host, t) {
   if (absence?.kind === 'unknown' || (!absence && role === 'unknown')) return { kind: 'unknown', labels: ['unknown', '?'], word: 'unknown', symbol: 'unknown' };
   if (absence) {
     const { kind, word } = absence, length = `${word} for ${span(absence.to - absence.from)}`;
-    const labels = kind === 'stalled' ? [`${length}, as it reported afterwards`, length, word] : word === 'silent' ? ['silent: dead, paused or cut off', word] : [word];
-    return { kind, labels, word, symbol: kind === 'exited' ? 'exited' : 'silent', bad: true };
+    const labels = kind === 'stalled' ? [`${length}, as it reported afterwards`, length, word, ...word === 'paused' ? [] : ['still']] : word === 'silent' ? ['silent: dead, paused or cut off', word] : [word, ...word.includes(' ') ? ['closed'] : []];
+    return { kind, labels, word: word === 'exited or cut off' ? 'port closed' : word, symbol: kind === 'exited' ? 'exited' : 'silent', bad: true };
   }
   if (role === 'primary' && term !== undefined && term < ((e.next && t > e.next.t ? e.next : e.old)?.term ?? 0))
     return { kind: 'primary', labels: [`still term ${term}`, `term ${term}`], word: 'old primary', symbol: 'primary', bad: true };
@@ -146,7 +146,7 @@ export function addRounds(marks, e) {
   for (const round of [...shown, ...e.final ? [e.final] : []])
     round.ballots.forEach((ballot, i) => addBallot(marks, beforeDecision(e, ballot), i < round.ballots.length - 1 || !!round.won || round === e.final));
   // A member's ring omits repeated rounds, so their number is not known exactly.
-  if (folded.length) marks.arrow(/** @type {Round} */ (folded.at(-1)).t, [], folded.length > 1 ? ['other rounds\nfail too', 'more\nrounds'] : ['another\nround fails', 'more\nrounds'], { bad: true });
+  if (folded.length) marks.arrow(/** @type {Round} */ (folded.at(-1)).t, [], folded.length > 1 ? ['more\nrounds'] : ['another\nround', 'more\nrounds'], { bad: true });
 }
 
 /** Draws the first entry of the new term. @param {Marks} marks @param {Episode} e */

@@ -21,6 +21,9 @@ function requestsOf({ recording, heard, until, next, old, asked }) {
   return all.slice(Math.max(0, start), end < 0 ? undefined : end);
 }
 
+/** Returns when an old primary that has shut down was first missed. @param {Episode} e */
+const exitTime = ({ departs, lives, old, fault }) => (departs ? lives.get(old?.host ?? '')?.absences.filter(a => a.kind !== 'stalled' && a.from >= fault).sort((a, b) => Number(a.kind === 'unknown') - Number(b.kind === 'unknown') || a.from - b.from)[0]?.from : undefined);
+
 /** Returns the times at which the steps start, and the end of the last one. @param {Episode} e @param {ClientRequest[]} requests */
 function boundariesOf(e, requests) {
   const { next, routing, comeback, facts } = e, ends = (/** @type {{t: number, ms: number}} */ r) => r.t + r.ms;
@@ -30,7 +33,7 @@ function boundariesOf(e, requests) {
   const drawn = routing ? e.example : e.insert, replied = drawn && !e.example?.running ? Math.max(ends(drawn), routing?.found?.t ?? -Infinity) + 10 * margin : undefined;
   const hung = !!replied && !!comeback && drawn && drawn.t < comeback.t && replied > comeback.t - 50 && comeback.t > writable + 250;
   const resumed = requests.length ? requests.filter(r => r.step === 'successor').map(ends) : [routing?.found?.t, hung ? undefined : replied];
-  const returned = [comeback?.facts.at(-1)?.t, hung ? replied : undefined, ...requests.filter(r => r.step === 'returned').map(ends)];
+  const returned = [comeback?.facts.at(-1)?.t, exitTime(e), hung ? replied : undefined, ...requests.filter(r => r.step === 'returned').map(ends)];
   const latest = (/** @type {(number | undefined)[]} */ times) => Math.max(...times.map(t => t ?? -Infinity)) + margin;
   const boundaries = [-Infinity, e.heard, e.asked, next.t + margin, writable + margin, latest(resumed), latest(returned)];
   for (let i = 1; i < boundaries.length; i++) boundaries[i] = Math.max(boundaries[i], boundaries[i - 1]);
@@ -65,7 +68,7 @@ function withQuorums(e, words, logs) {
   const rows = before.map(({ host, last, open }) => {
     const reply = replies.find(r => r.peer === host);
     const holds = host === old?.host || write.holders.some(f => f.host === host) ? '✓' : open && last < write.index ? '?' : last >= write.index ? '✓' : '–';
-    return [host, [holds, electors.includes(host) ? '✓' : reply?.granted ? 'late' : reply?.granted === false ? 'no' : '–']];
+    return [host, [holds, electors.includes(host) ? '✓' : reply?.granted ? 'late' : reply?.granted === false ? 'no' : final.ballots.at(-1)?.recorded ? '–' : '?']];
   });
   return { ...logs, extra: { heads: [`had ${write.index}`, 'voted'], rows: Object.fromEntries(rows) } };
 }
@@ -80,27 +83,27 @@ function stepsOf(e, words, boundaries, requests) {
     const statuses = Object.fromEntries(e.hosts.map(host => [host, statusAt(e, host, i ? end : lastWriteTime(e, host))]));
     if (!i && e.old) statuses[e.old.host] = { word: 'primary', symbol: 'primary' };
     const ms = i && i < 5 && boundaries[i + 1] < Number.MAX_VALUE ? boundaries[i + 1] - (i === 1 ? e.fault : boundaries[i]) : 0;
-    const timed = ms > 0.001 && (i > 1 || !['unknown', 'restart'].includes(e.cause));
+    const timed = ms > 0.001 && (i > 1 || e.dated) && (i < 2 || !!e.next?.won) && (i !== 3 || !!e.next?.writable);
     return { name, says, statuses, logs, note: logs ? note(logs) : undefined, ...timed && { ms, time: i === 1 || i === 4 ? roughSpan(ms, words.error) : span(ms) } };
   }
   const steps = [
-    step(0, 'Last write', words.lastWrite(), logs => words.lastWriteNote(logs)),
+    step(0, 'Last write', words.lastWrite(), () => words.lastWriteNote()),
     { ...step(1, e.cause === 'handover' ? 'Handover' : 'Notice', words.isolatedWrites(requests) ?? words.notice(), logs => words.noticeNote(logs)), bad: e.cause !== 'handover' },
-    { ...step(2, 'Election', words.election(), logs => words.electionNote(logs)), bad: !e.next },
+    { ...step(2, 'Election', words.election(), () => words.electionNote()), bad: !e.next },
   ];
   if (!e.next) return steps;
   const pause = (e.comeback?.t ?? 0) - boundaries[5];
   return [...steps,
     step(3, 'Commit', words.commit(), () => words.commitNote(), withQuorums(e, words, logsDuring(e, boundaries[4] - margin / 2))),
     step(4, 'Resume', words.successorRead(requests) ?? words.resume(), () => words.resumeNote()),
-    { ...step(5, 'Return', words.comeback(), () => words.comebackNote(), logsAfterComeback(e)), bad: !!e.comeback?.discarded.length, after: e.comeback && pause > 50 ? `${span(pause)} later` : undefined }];
+    { ...step(5, e.departs ? 'Exit' : 'Return', words.comeback(), () => words.comebackNote(), logsAfterComeback(e)), bad: !!e.comeback?.discarded.length, after: e.comeback && pause > 50 ? `${span(pause)} later` : undefined }];
 }
 
 /** @param {Episode} e @returns {Story} */
 function storyOf(e) {
   const words = new Wording(e), members = e.hosts.map(host => ({ id: host, name: e.recording.nameOf(host) }));
   const story = {
-    id: `${e.kind === 'doubt' ? `doubt ${Math.round(e.heard / 100)}` : 'after'} ${e.old?.term ?? 0}`, t: e.fault, mark: words.mark(), minor: e.kind === 'doubt' || !e.old,
+    id: `${e.kind === 'doubt' ? `doubt ${Math.round(e.heard / 100)}` : 'after'} ${e.old?.term ?? 0}`, t: e.fault, late: e.late, mark: words.mark(), minor: e.kind === 'doubt' || !e.old,
     headline: words.headline(), results: words.results(),
   };
   if (e.kind === 'doubt') {
@@ -109,17 +112,17 @@ function storyOf(e) {
     for (const host of e.hosts) addMember(marks, e, host, [[e.heard, end]]);
     const statuses = Object.fromEntries(e.hosts.map(host => [host, statusAt(e, host, end)]));
     /** @type {Step} */
-    const step = { name: 'Messages', time: span(end - e.heard), says: ['The primary keeps its role', words.refusals(e.heard, end) || 'No candidate reached a majority.'], statuses, logs: null };
+    const step = { name: 'Messages', time: span(end - e.heard), says: words.doubt(end), statuses, logs: null };
     return { ...story, lanes: members, steps: [step], marks: marks.sorted() };
   }
   const requests = requestsOf(e), boundaries = boundariesOf(e, requests), marks = new Marks(boundaries.slice(0, -1)), clients = addClients(marks, e, requests);
   /** @type {[number, number][]} */
-  const periods = e.next ? [[e.heard, boundaries[5]], [Math.max(boundaries[5], e.comeback?.t ?? -Infinity), boundaries[6]]] : [[e.heard, Number.MAX_VALUE]];
+  const periods = e.next ? [[e.heard, boundaries[5]], [Math.max(boundaries[5], e.comeback?.t ?? exitTime(e) ?? -Infinity), boundaries[6]]] : [[e.heard, Number.MAX_VALUE]];
   for (const host of e.hosts) addMember(marks, e, host, periods);
   for (const add of [addNotice, addRounds, addCommit, addComeback]) add(marks, e);
   const lanes = [...clients, ...members], isDrawn = (/** @type {string} */ id) => lanes.some(lane => lane.id === id);
   const drawn = marks.sorted().filter(m => (m.type === 'band' ? isDrawn(m.lane) : m.legs.every(leg => isDrawn(leg.from) && isDrawn(leg.to))));
-  return { ...story, lanes, marks: drawn, steps: stepsOf(e, words, boundaries, requests), noticeMs: e.next && ['exit', 'silence'].includes(e.cause) ? e.asked - e.fault : undefined };
+  return { ...story, lanes, marks: drawn, steps: stepsOf(e, words, boundaries, requests), noticeMs: e.final && e.dated && ['exit', 'silence'].includes(e.cause) ? e.asked - e.fault : undefined };
 }
 
 /** Returns the stories of a set by time. @param {Recording} recording @returns {Story[]} */

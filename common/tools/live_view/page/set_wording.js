@@ -1,12 +1,13 @@
 // The sentences about an episode. Each states only what the records support.
 import { countOf, longestOf } from './request_stories.js';
 import { refusalsOf, repliesOf, wasCounted } from './set_ballots.js';
+import { isSuspicion } from './set_lives.js';
 import { entriesText, roughSpan, span } from './set_scene.js';
-import { timerOf } from './set_sequence.js';
-import { alternativesText, listText, many } from './words.js';
+import { alternativesText, listText, many, threeMembers } from './words.js';
+/** @import { Reply } from './set_ballots.js' */
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
-/** @import { ClientRequest, Fact, PageEvent } from './set_records.js' */
+/** @import { ClientRequest } from './set_records.js' */
 /** @import { Passage } from './set_scene.js' */
 
 /** @type {Record<string, string>} */
@@ -24,18 +25,11 @@ const refusalReasons = {
   has_primary: () => 'it still trusted its primary', older_log: candidate => `${candidate} had an older log`, already_voted: () => 'it had already voted in that term',
   lower_term: () => 'it knew a higher term', installing: () => 'it was copying the data', not_voter: () => 'it has no vote',
 };
-/** @type {Record<string, string>} */
-const verdicts = {
-  'no majority': 'Too few members can vote.', 'no candidate': 'No remaining member can become primary.', electing: 'Enough members are running for an election.',
-  partitioned: 'No electable member can reach a majority.',
-};
 
 /** @param {(string | false | undefined | null | 0)[]} parts */
 const join = (...parts) => parts.filter(Boolean).join(' ');
 /** @param {number} voters */
 export const majorityOf = voters => Math.floor(voters / 2) + 1;
-/** @param {PageEvent | null} health */
-export const verdictText = health => verdicts[health?.condition] ?? '';
 
 export class Wording {
   /** @param {Episode} e */
@@ -44,9 +38,12 @@ export class Wording {
     this.old = e.old ? this.name(e.old.host) : 'the old primary';
     this.next = e.next ? this.name(e.next.host) : '';
     this.error = 2 * Math.max(0, ...e.facts.map(f => f.skew));
-    this.lostMajority = e.facts.some(f => f.kind === 'stepped_down' && f.host === e.old?.host && f.reason === 'no_majority');
+    this.lostMajority = e.facts.some(f => f.kind === 'stepped_down' && f.host === e.old?.host && f.oldTerm === e.old.term && f.reason === 'no_majority');
     this.hasRollbacks = e.recording.readings.some(r => r.rollbacks);
     this.isRealistic = e.recording.readings.some(r => r.failoverTimeMs);
+    /** The member that was asked to take over. */
+    this.successor = e.trigger?.kind === 'transfer' ? e.trigger.peer : e.trigger?.host;
+    this.isSmooth = e.cause === 'handover' && this.successor === e.next?.host && e.next?.term === (e.old?.term ?? 0) + 1 && !e.rounds.some(r => r.ballots[0].preVote);
   }
 
   /** @param {string} host */
@@ -63,17 +60,20 @@ export class Wording {
 
   /** Returns what happened to the old primary, as a predicate and as a word for the timeline. */
   fault() {
-    const { cause, absence, facts } = this.e;
-    if (cause === 'handover' && facts.some(f => f.kind === 'transfer' && f.reason === 'shutdown')) return ['shut down', 'shut down'];
-    if (cause === 'step down' && this.lostMajority) return ['lost its majority', 'stepped down'];
-    if (cause === 'handover' || cause === 'step down') return ['stepped down', 'stepped down'];
+    const { cause, absence, trigger, lives, old, fault } = this.e;
+    if (cause === 'handover' && trigger?.reason === 'shutdown') return ['shut down', 'shut down'];
+    if (trigger?.reason === 'no_majority') return ['lost its majority', 'stepped down'];
+    if (trigger) return ['stepped down', 'stepped down'];
     if (absence?.word === 'killed') return ['was killed', 'killed'];
-    if (cause === 'exit') return ['exited', 'exited'];
-    if (cause === 'restart') return ['restarted', 'restarted'];
-    if (absence?.kind === 'stalled') return [`${absence.word === 'paused' ? 'was paused' : 'stalled'} for ${span(absence.to - absence.from)}`, absence.word];
+    if (absence?.word === 'exited') return ['exited', 'exited'];
+    const ranOn = lives.get(old?.host ?? '')?.runs.some(run => run.from < fault && run.to > fault + 100);
+    if (cause === 'exit') return ranOn ? ['refused connections', 'cut off'] : ['exited or was cut off', 'exited or cut off'];
+    if (absence?.kind === 'stalled') return [`${absence.word === 'paused' ? 'was paused' : 'stood still'} for ${span(absence.to - absence.from)}`, absence.word];
     if (absence?.word === 'paused') return ['was paused', 'paused'];
     if (this.e.isolated) return ['was cut off', 'cut off'];
-    return cause === 'silence' ? ['fell silent', 'silent'] : ['lost its role', 'replaced'];
+    if (cause === 'silence') return ['fell silent', 'silent'];
+    if (absence) return ['stopped responding', absence.word];
+    return cause === 'restart' ? ['restarted', 'restarted'] : ['lost its role', 'deposed'];
   }
 
   /** Names the other members that were away when the outage began. */
@@ -83,11 +83,11 @@ export class Wording {
     return away.length ? `${this.names(away)} ${away.length > 1 ? 'were' : 'was'} not responding.` : '';
   }
 
-  /** Returns a member that was not eligible when its timer expired, and the reason. */
-  withheld() {
-    const { facts, next } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t <= (next?.t ?? Infinity) && x.host !== next?.host);
+  /** Returns a member that was not eligible when its timer expired, and the reason. @param {string} [host] */
+  withheld(host) {
+    const { facts, next, rounds } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t <= (next?.t ?? Infinity) && x.host !== next?.host && x.host === (host ?? x.host));
     const reason = f && (withheldReasons[f.reason] ?? 'is not eligible');
-    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand.` };
+    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand${rounds.some(r => r.host === f.host) ? ' at first' : ''}.` };
   }
 
   mark() {
@@ -96,30 +96,54 @@ export class Wording {
     return old ? `${this.old} ${this.fault()[1]}` : cause === 'start' ? 'first election' : `${this.next} elected`;
   }
 
+  /** Returns true if a record shows that a suspected primary still had its role afterwards. */
+  keptRole() {
+    const { recording, old, heard, end = heard } = this.e, isLater = (/** @type {Record<string, any>} */ f) => f.term === old?.term && f.t >= end;
+    return recording.facts.some(f => isLater(f) && f.kind === 'following') || recording.readings.some(r => isLater(r) && r.role === 'primary');
+  }
+
+  /** Returns true if the records rule out a successor, because too many voters have not voted since. */
+  lacksSuccessor() {
+    const { recording, config, lives, old, fault, voters } = this.e;
+    const hasNotVoted = (/** @type {string} */ host) => (recording.isAway(host)
+      ? lives.get(host)?.absences.some(a => ['killed', 'exited', 'paused'].includes(a.word) && a.from <= fault + 1000 && a.to === Infinity)
+      : recording.probes.has(host) && recording.latest.get(host)?.term === old?.term);
+    return voters - config.filter(m => m.votes && hasNotVoted(m.host)).length < majorityOf(voters);
+  }
+
+  /** Explains how long a failover took. */
+  reason() {
+    const { cause, next, fault, asked, rounds, final, trigger, voters, dated } = this.e;
+    if (rounds.some(r => r !== final && r.t >= asked) && (next?.t ?? 0) - asked > 500) return join(this.absentees(), 'The election needed several rounds.');
+    if (cause === 'exit' && asked - fault <= 1000) return final && dated ? 'Its closed port showed the fault at once, without an election timeout.' : 'The others found its port closed.';
+    if (cause === 'exit') return this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : join(this.absentees(), this.withheld()?.text) || 'The others found its port closed.';
+    if (cause === 'silence') return this.e.isolated ? 'It kept running, but the others could not hear it, and waited for a timeout.' : 'A timeout revealed its silence.';
+    if (cause === 'handover') return this.isSmooth ? `${this.old} chose its successor, so that member did not wait for an election timeout.` : `It tried to hand over to ${this.name(this.successor)}.`;
+    if (trigger?.reason === 'no_majority') return join(this.absentees(), 'A primary that hears from no majority steps down.');
+    if (trigger) return 'No record shows a handover.';
+    return voters === 1 ? 'A set with one voter has no primary while that member is down.' : 'No record shows how the others noticed.';
+  }
+
   /** @returns {Passage} */
   headline() {
-    const { kind, cause, old, next, fault, facts, comeback } = this.e;
+    const { kind, cause, old, next, fault, facts, comeback, voters, dated, hosts } = this.e;
     if (kind === 'doubt') {
-      if (this.e.absence) return [`${this.old} ${this.fault()[0]}, and kept its role`, join('No other member was elected meanwhile.', this.absentees())];
-      const doubters = facts.filter(f => (f.kind === 'timeout' || f.kind === 'postponed') && f.t <= (this.e.end ?? Infinity)).map(f => f.host);
-      return [`${this.names(doubters)} lost contact with the primary ${this.old}`, 'No other member was elected. The arrows show the recorded messages.'];
+      if (this.e.absence) return [`${this.old} ${this.fault()[0]}${this.keptRole() ? ', and kept its role' : ''}`, this.absentees()];
+      const doubters = facts.filter(f => isSuspicion(f) && f.peer === old?.host && f.t <= (this.e.end ?? Infinity)).map(f => f.host);
+      return [`${this.names(doubters)} lost contact with the primary ${this.old}`, 'The arrows show the recorded messages.'];
     }
-    if (!next) return [`${this.old} ${this.fault()[0]}, and no member has taken over`, join(`An election needs ${majorityOf(this.e.voters)} of ${this.e.voters} votes.`, verdictText(this.e.recording.health), this.clientText())];
-    if (!old) return [`${this.next} became ${cause === 'start' ? 'the first primary' : `the primary in term ${next.term}`}`, cause === 'start' ? 'A new set starts with an election.' : 'No record shows what happened to the previous primary.'];
-    const after = cause === 'unknown' || cause === 'restart' ? '' : ` after ${roughSpan((next.writable ?? next).t - fault, this.error)}`;
-    const outcome = next.host === old.host ? 'was elected again' : `${this.next} ${next.writable || !next.won ? 'took over' : 'was elected'}`;
-    const repeated = this.e.rounds.some(r => r !== this.e.final && r.t >= this.e.asked) && next.t - this.e.asked > 500;
-    const obstacles = cause === 'exit' && !this.isRealistic && this.e.asked - fault > 1000 && join(this.absentees(), this.withheld()?.text);
-    const why = repeated ? join(this.absentees(), `The election needed several rounds, and took ${span(next.t - this.e.asked)}.`) : obstacles || {
-      exit: this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : 'The closed port showed the exit at once, without an election timeout.',
-      silence: this.e.isolated ? 'It kept running, but the others could not hear it, and waited for a timeout.' : 'No connection was refused, so only a timeout could reveal the fault.',
-      handover: `${this.old} chose its successor, so no member waited for an election timeout.`,
-      'step down': this.lostMajority ? join(this.absentees(), 'A primary that hears from no majority steps down.') : 'It named no successor, so the others waited for a timeout.',
-      restart: this.e.voters > 1 ? 'No surviving record shows its exit.' : 'A set with one voter has no primary while that member is down.',
-      start: '', unknown: 'No record shows how the others noticed.',
-    }[cause];
+    if (!next && hosts.length === 1) return [`${this.old} ${this.fault()[0]}, and no other member can take over`, join(this.clientText(), `The set has only one member. ${threeMembers}`)];
+    if (!next) return [`${this.old} ${this.fault()[0]}, and ${this.lacksSuccessor() ? 'no member has taken over' : 'no successor is known'}`, join(`An election needs ${majorityOf(voters)} of ${many(voters, 'vote')}.`, this.clientText())];
+    if (!old) return cause === 'start' ? [`${this.next} won the first election`, 'A new set starts with an election.'] : [`${this.next} was elected in term ${next.term}`, 'No record shows what happened to the previous primary.'];
+    const after = dated && next.won ? ` after ${roughSpan((next.writable ?? next).t - fault, this.error)}` : '';
+    const outcome = next.host === old.host ? 'was elected again' : `${this.next} ${next.served ? 'took over' : 'was elected'}`;
     const rolledBack = comeback?.rollback && `${this.old} rolled back ${many(comeback.rollback.writes, 'write')}.`;
-    return [`${this.old} ${this.fault()[0]}, and ${outcome}${after}`, join(why, rolledBack || this.clientText())];
+    return [`${this.old} ${this.fault()[0]}, and ${outcome}${after}`, join(this.reason(), rolledBack || this.clientText(), hosts.length === 1 && threeMembers)];
+  }
+
+  /** Describes a suspicion that led to no known election. @param {number} end @returns {Passage} */
+  doubt(end) {
+    return [this.keptRole() ? 'The primary keeps its role' : 'The outcome is unknown', this.refusals(this.e.heard, end) || 'No record shows a winner.'];
   }
 
   /** Sums up the recorded requests. Without a record, only the page's writer knows what a client saw. */
@@ -138,7 +162,7 @@ export class Wording {
     const { write, voters, old } = this.e;
     if (!old) return ['There was no known primary', 'No record shows an earlier write.'];
     if (!write) return ['The last write is unknown', 'No surviving record shows it.'];
-    const enough = `${majorityOf(voters)} of ${voters} members have stored`;
+    const enough = `${majorityOf(voters)} of ${voters} ${voters < this.e.hosts.length ? 'voters' : 'members'} have stored`;
     if (this.hasRollbacks) return ['A majority stores an entry', `Entry ${write.index} is safe once ${enough} it. A write with w: 1 does not wait for that.`];
     if (write.noop) return ['A majority stores each entry', `${this.old} acknowledges a write only after ${enough} it. Entry ${write.index} is an internal one.`];
     return ['A majority stores a write', `${this.old} replies only after ${enough} entry ${write.index}.`];
@@ -146,26 +170,24 @@ export class Wording {
 
   /** @returns {Passage} */
   notice() {
-    const { cause, facts, hosts, fault, rounds, asked } = this.e;
-    const timers = hosts.flatMap(host => { const timer = timerOf(this.e, host); return timer ? [{ host, ...timer }] : []; }).sort((a, b) => a.to - b.to);
-    if (cause === 'handover') {
-      const transfer = facts.find(f => f.kind === 'transfer'), successor = facts.find(f => f.kind === 'transfer_received')?.host;
-      return [`${this.old} hands over`, join(transferReasons[transfer?.reason], successor && `It waits until ${this.name(successor)} has its whole log, and asks it to take over.`)];
-    }
-    if (cause === 'restart') return [`${this.old} starts again`, 'The exact time of its exit is unknown. A restarted member is not the primary until it wins an election.'];
-    if (cause === 'exit') {
-      const refused = facts.filter(f => f.kind === 'connection_refused' && f.t <= asked), several = new Set(refused.map(f => f.host)).size > 1;
-      const who = several ? 'The secondaries notice' : `${this.name(refused[0]?.host ?? timers[0]?.host ?? '')} notices`;
+    const { cause, facts, fault, rounds, asked, trigger, old, next, dated } = this.e;
+    const about = facts.filter(f => f.peer === old?.host && f.term === old?.term && f.t <= (next?.t ?? Infinity)), first = about.find(isSuspicion);
+    if (cause === 'handover') return [`${this.old} hands over`, join(transferReasons[trigger?.reason], `It waits until ${this.name(this.successor)} has its whole log, and asks it to take over.`)];
+    if (cause === 'restart') return [`${this.old} starts again`, 'A restarted member is not the primary until it wins an election.'];
+    const refused = about.filter(f => f.kind === 'connection_refused');
+    if (cause === 'exit' && refused.length) {
+      const witnesses = refused.filter(f => f.t <= Math.max(asked, refused[0].t)).map(f => f.host), several = new Set(witnesses).size > 1;
       const withheld = this.withheld(), delayed = withheld && asked - withheld.t > 500 && withheld.text;
-      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (several && 'The secondaries’ waits differ, to avoid a split vote.');
-      return [`${who} the exit`, join(`${this.old} closes its connections, and refuses new ones${refused[0] ? ` ${span(refused[0].t - fault)} later` : ''}.`, wait)];
+      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (several && 'Their waits differ, to avoid a split vote.');
+      return [`${this.names(witnesses)} ${several ? 'find' : 'finds'} the port closed`, join(`The connection of ${this.old} closes, and a new one is refused${dated ? ` ${span(refused[0].t - fault)} later` : ''}.`, wait)];
     }
-    const first = timers.find(timer => timer.fires), doubted = rounds.some(r => r.t < asked && refusalsOf(r).length);
-    if (cause === 'step down') return [`${this.old} steps down`, join(this.lostMajority ? 'It has not heard from a majority for an election timeout.' : 'It names no successor.', first && 'The others then wait for their timeouts.')];
-    if (!first && timers.length) return ['Only silence shows the fault', 'The secondaries have noticed it, and wait for the failover time.'];
-    if (!first) return cause === 'start' ? ['The members know no primary', 'A member starts an election.'] : ['The detection is unknown', 'No record shows who noticed the fault.'];
-    return ['Only silence shows the fault',
-      join(`${this.name(first.host)} gives up first, after ${span(first.ms)}.`, doubted ? 'Its pre-vote fails, because one member’s doubt is not enough.' : 'Each secondary waits for a random time.')];
+    if (cause === 'step down') return [`${this.old} steps down`, trigger?.reason === 'no_majority' ? 'It has not heard from a majority for an election timeout.' : 'No record shows a handover.'];
+    if (cause === 'start') return ['The members know no primary', 'A member starts an election.'];
+    if (!first || cause !== 'silence') return ['The detection is unknown', 'No record shows who noticed the fault.'];
+    const doubted = rounds.some(r => r.host === first.host && r.t < asked && r.ballots.length === 1 && refusalsOf(r).some(reply => reply.t < asked && reply.peer !== old?.host && reply.answer?.reason === 'has_primary'));
+    const withheld = this.withheld(first.host);
+    const sequel = first.kind === 'postponed' ? 'The election waits for the failover time.' : withheld ? withheld.text : doubted ? 'Its pre-vote fails, because one member’s doubt is not enough.' : 'Each secondary waits for a random time.';
+    return ['Only silence shows the fault', `${this.name(first.host)} notices it after ${span(first.silenceMs)}. ${sequel}`];
   }
 
   /** Describes the demonstration's requests to a primary that is cut off. @param {ClientRequest[]} requests @returns {Passage | undefined} */
@@ -183,9 +205,10 @@ export class Wording {
 
   /** Explains the first refusal of each kind. @param {number} from @param {number} to */
   refusals(from, to) {
-    const texts = new Map();
+    // Without the winner's record, an answer in its term may have come after the election.
+    const texts = new Map(), { next } = this.e, isInTime = (/** @type {Reply} */ r) => !next || (r.t <= next.t && (!!next.won || r.answer?.term < next.term));
     for (const round of this.e.rounds.filter(r => r.t >= from && r.t < to)) {
-      for (const { peer, answer } of refusalsOf(round)) {
+      for (const { peer, answer } of refusalsOf(round).filter(isInTime)) {
         const reason = refusalReasons[answer?.reason]?.(this.name(round.host));
         if (!texts.has(answer?.reason)) texts.set(answer?.reason, `${this.name(peer)} refused ${this.name(round.host)}${reason ? `, because ${reason}` : ' for an unknown reason'}.`);
       }
@@ -195,39 +218,39 @@ export class Wording {
 
   /** @returns {Passage} */
   election() {
-    const { next, rounds, final, asked, voters, cause } = this.e, failed = rounds.filter(r => r !== final && r.t >= asked);
+    const { next, rounds, final, asked, voters } = this.e, failed = rounds.filter(r => r !== final && r.t >= asked);
     const withheld = this.withheld(), abstains = withheld?.text;
-    const unanswered = failed.length > 0 && failed.every(r => !refusalsOf(r).length && !r.won && r.ballots.every(b => b.preVote));
+    const unanswered = failed.length > 0 && failed.every(r => !refusalsOf(r).length && r.ballots.every(b => b.preVote && b.recorded && b.replies.filter(x => wasCounted(b, x)).length + 1 < majorityOf(voters)));
     if (!next) {
       const why = unanswered ? `Too few members answer, and a candidate needs ${majorityOf(voters)} of ${voters} votes.` : this.refusals(asked, Infinity);
-      return [rounds.length ? 'No candidate has won' : 'No member has asked for votes', join(why, abstains) || 'The set has no primary.'];
+      return [rounds.length ? 'No record shows a new primary' : 'No record shows an election', join(why, abstains) || 'A member needs the votes of a majority, and it must be running to ask for them.'];
     }
     if (voters === 1) return [`${this.next} elects itself`, 'It is the only voter, so its own vote is a majority.'];
     const title = next.won ? `${this.next} wins with ${next.won.votes} of ${next.won.voters} votes` : `${this.next} wins term ${next.term}`;
-    const interim = failed.findLast(r => r.won), split = failed.some(r => !r.won && refusalsOf(r).some(x => x.answer?.reason === 'already_voted'));
-    if (interim?.won?.caretaker) return [title, `${this.name(interim.host)} won first. It ${withheld?.host === interim.host ? withheld.reason : 'is not eligible'}, so it only passed on its log and its role.`];
+    const interim = failed.findLast(r => r.won), split = failed.some(r => !r.won && refusalsOf(r).some(x => x.answer?.reason === 'already_voted' && !x.answer.preVote && x.answer.forTerm < next.term));
+    if (interim?.won?.caretaker) return [title, `${this.name(interim.host)} won first. It ${this.withheld(interim.host)?.reason ?? 'is not eligible'}, so it only passed on its log and its role.`];
     if (interim) return [title, `${this.name(interim.host)} won first, but it lost that role before it accepted writes.`];
-    if (split) return [title, 'Candidates split the vote at first, because each member votes once in a term. Random timers break the tie.'];
-    if (!final) return [title, 'No record of the votes has survived.'];
-    if (failed.some(r => refusalsOf(r).length)) return [title, this.refusals(asked, Infinity)];
-    if (unanswered && failed.some(r => repliesOf(r).some(x => x.granted === undefined))) return [title, 'Earlier rounds failed, because too few members answered.'];
-    if (failed.length) return [title, 'An earlier round ended without a known winner.'];
-    if (cause === 'handover' && !final.ballots[0].preVote) return [title, 'It has the whole log, and asks for votes without a pre-vote.'];
-    const trial = rounds.some(r => r.t < asked) ? `Now a majority ${next.host === this.e.old?.host ? 'knows no primary' : `has given up on ${this.old}`}, and the winner’s log is new enough.` : 'It asks first, and its log is new enough.';
-    return [title, join(trial, abstains || (!rounds.some(r => r.t < asked) && final.ballots[0].preVote && 'A pre-vote is a trial that changes no term.'))];
+    if (split) return [title, 'Several candidates competed at first, and each member votes only once in a term. Random timers break such a tie.'];
+    if (!final) return [title, 'No record shows the votes.'];
+    if (this.refusals(asked, Infinity)) return [title, this.refusals(asked, Infinity)];
+    if (unanswered && failed.some(r => repliesOf(r).some(x => x.granted === undefined))) return [title, 'Too few members answered an earlier pre-vote.'];
+    if (failed.length) return [title, 'Another round had no known winner.'];
+    if (this.isSmooth) return [title, 'It has the whole log, and asks for votes without a pre-vote.'];
+    const trial = final.ballots[0].preVote && 'A pre-vote first tests whether it can win.';
+    return [title, join(trial, `The vote begins term ${next.term}, and its log is new enough.`, abstains)];
   }
 
   /** @returns {Passage} */
   commit() {
     const { next } = this.e;
     if (next?.writable) return [`${this.next} commits in the new term`, 'That commits all earlier entries too. Only now does it accept writes.'];
-    return next?.won ? [`${this.next} must commit in the new term`, 'It accepts no writes until a majority has stored an entry of that term.'] : ['The first commit is unknown', `The records of ${this.next} have not survived.`];
+    return next?.won ? [`${this.next} must commit in the new term`, 'It accepts no writes until a majority has stored an entry of that term.'] : ['The first commit is unknown', `No record of ${this.next} shows it.`];
   }
 
   /** @returns {Passage} */
   resume() {
     const { routing, insert, met, example, cause } = this.e, r = example ?? met[0];
-    const title = routing?.found ? `The router finds ${this.next}` : insert && !r ? `The writer finds ${this.next}` : `${this.next} accepts requests`;
+    const title = routing?.found ? `The router finds ${this.next}` : insert && !r ? `The writer finds ${this.next}` : this.e.next?.served ? `${this.next} accepts requests` : 'No record shows that requests resumed';
     if (r) return [title, `${/^[aeiou]/.test(r.command) ? 'An' : 'A'} ${r.command} met this failover. ${r.text}`];
     if (insert) return [title, 'Like a driver, it sends its insert to the primary, and waits for the reply or an error. A retryable write is applied only once.'];
     return [title, join('No record shows what the clients saw.', cause === 'silence' && !routing && `A request that was sent to ${this.old} can hang until that member responds or the driver gives up.`)];
@@ -235,45 +258,47 @@ export class Wording {
 
   /** @returns {Passage} */
   comeback() {
-    const { comeback, old, next, until } = this.e;
+    const { comeback, old, next, until, recording, departs } = this.e;
     if (!old || !next) return ['No member has to return', 'No earlier primary is known.'];
     if (old.host === next.host) return [`${this.old} is the primary again`, 'It had to win an election like any other member.'];
-    const isAway = until === Infinity && (this.e.lives.get(old.host)?.absenceAt(Number.MAX_VALUE)?.kind ?? 'unknown') !== 'unknown';
-    if (!comeback) return [isAway ? `${this.old} has not returned yet` : `No record shows a return of ${this.old} in term ${next.term}`, 'When it hears of a higher term, it becomes a secondary and catches up.'];
+    const isAway = until === Infinity && recording.isAway(old.host);
+    if (departs) return [`${this.old} ${isAway ? 'has exited' : 'shuts down'}`, `No record shows its return in term ${next.term}.`];
+    const rule = 'When it hears of a higher term, it becomes a secondary and catches up.';
+    if (!comeback) return isAway ? [`${this.old} does not respond`, `No record shows its return in term ${next.term}. ${rule}`] : [`No record shows a return of ${this.old} in term ${next.term}`, rule];
     const discarded = comeback.discarded.reduce((sum, f) => sum + f.to - f.from + 1, 0), caughtUp = comeback.facts.some(f => f.kind === 'caught_up');
-    const rest = [`learns of term ${next.term}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
-    if (comeback.restarted) return [`${this.old} returns as a secondary`, `It restarts, ${listText(rest)}.`.replace('restarts, learns', rest.length > 1 ? '$&' : 'restarts and learns')];
-    if (comeback.facts.some(f => f.kind === 'stood_still')) return [`${this.old} runs again and steps down`, `It still considers itself primary. Then it ${listText(rest)}.`];
+    const [woke] = comeback.facts, learns = woke.kind !== 'started' || woke.term < next.term;
+    const rest = [learns ? `learns of term ${next.term}` : `follows ${this.next}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
+    if (comeback.restarted) return [`${this.old} returns as a secondary`, `It ${listText(['restarts', ...rest])}.`];
+    if (woke.kind === 'stood_still' && woke.role === 'primary') return [`${this.old} runs again and steps down`, `It still considers itself primary. Then it ${listText(rest)}.`];
     return [`${this.old} follows ${this.next}`, join(this.lostMajority && 'It had stepped down without a majority.', `It ${listText(rest)}.`)];
   }
 
-  /** @param {Logs} logs @returns {Passage | undefined} */
-  lastWriteNote({ members }) {
+  /** @returns {Passage | undefined} */
+  lastWriteNote() {
     const { write } = this.e;
     if (!write) return undefined;
-    const unaware = members.some(log => log.last >= write.index && log.commit < write.index && log.host !== this.e.old?.host);
-    return [write.acknowledged ? `The client has its reply for entry ${write.index}.` : `A majority has stored entry ${write.index}.`,
-      unaware ? 'A secondary applies it only after it has heard that it is committed.' : 'The secondaries have heard that it is committed, and have applied it.'];
+    return [write.acknowledged ? `The client has its reply for entry ${write.index}.` : `A majority has stored entry ${write.index}.`, 'A secondary applies an entry only after it has heard that it is committed.'];
   }
 
   /** @param {Logs} logs @returns {Passage | undefined} */
   noticeNote({ members }) {
     const { old, cause, fault, asked } = this.e, log = members.find(m => m.host === old?.host);
     const isUnrecorded = cause === 'exit' && this.e.lives.get(old?.host ?? '')?.absenceAt(fault - 1e-3)?.kind === 'unknown';
-    if (log?.pending) return [`Only a minority has ${entriesText(log.pending[0], log.pending[1])}.`, `${this.old} has acknowledged such writes with w: 1, and local reads see them. Majority reads do not.`];
+    if (log?.pending) return [`${this.old} has not committed ${entriesText(log.pending[0], log.pending[1])}.`, `It acknowledges such writes with w: 1, and local reads see them. Majority reads do not.`];
     if (cause === 'handover') return ['A handover loses no entry.', 'The primary accepts no further entry until its successor has all of them. Open transactions are aborted, as in any failover.'];
     if (cause === 'silence')
       return ['Silence proves nothing.', join('After a kill, a closed port usually shows the exit at once. A paused or cut-off member closes no port, so the others must wait.', this.refusals(fault, asked))];
-    return log?.open ? [`The end of ${this.old}’s log is unknown.`, join('It may have stored entries that it never sent.',
+    return log?.open && this.e.voters > 1 ? [`The end of ${this.old}’s log is unknown.`, join('It may have stored entries that it never sent.',
       this.hasRollbacks ? 'Only w: 1 can have acknowledged those.' : 'None of those was acknowledged.', isUnrecorded && 'The hatched part of its lane is the time from its last message until its exit.')] : undefined;
   }
 
-  /** @param {Logs} logs @returns {Passage} */
-  electionNote({ members }) {
+  /** @returns {Passage} */
+  electionNote() {
     const rule = 'A member never votes for a candidate whose log is older than its own.', electors = this.electors();
-    const ends = new Set([this.e.final?.host, ...electors].map(host => members.find(log => log.host === host)?.last));
+    const answers = this.e.final?.ballots.at(-1)?.replies.filter(r => electors.includes(r.peer)).map(r => r.answer) ?? [];
+    const areEqual = answers.every(f => f && f.last === f.candidateLast && f.lastTerm === f.candidateLastTerm);
     if (!electors.length) return ['A candidate needs a majority.', 'Two majorities always share a member, so a term cannot have two primaries.'];
-    return [`${this.names(electors)} voted for ${this.next} in term ${this.e.next?.term}.`, join('Terms number the elections.', ends.size === 1 && [...ends][0] && 'These members’ logs end with the same entry.', rule)];
+    return [`${this.names(electors)} voted for ${this.next} in term ${this.e.next?.term}.`, join('Terms number the elections.', areEqual && 'These members’ logs end with the same entry.', rule)];
   }
 
   /** @returns {Passage | undefined} */
@@ -286,10 +311,11 @@ export class Wording {
 
   /** @returns {Passage | undefined} */
   resumeNote() {
-    const { voters, old, next, routing, insert, example } = this.e;
-    if (voters === 1) return undefined;
-    return [`${majorityOf(voters)} of ${voters} members are a majority.`, join(
-      old && old.host !== next?.host && voters > 2 ? `The set can commit new writes without ${this.old}.` : 'They suffice to commit new writes.',
+    const { voters, config, next, routing, insert, example } = this.e;
+    if (voters === 1 || !next?.won) return undefined;
+    const special = config.some(m => m.arbiter) ? 'An arbiter votes, but it' : config.some(m => m.votes && m.delaySecs) && 'A delayed member votes, but until it has applied a write, it';
+    return [`${majorityOf(voters)} of ${voters} ${voters < config.length ? 'voters' : 'members'} are a majority.`, join(
+      special ? `${special} does not count for a majority write. Such writes can therefore wait although the set has a primary.` : 'That many members suffice to commit a write.',
       (insert || example?.code === 0) && 'This step omits the arrows of their replication.', routing?.found && `The router finds ${this.next} by its reply to the command hello.`)];
   }
 
@@ -299,14 +325,16 @@ export class Wording {
     if (!comeback) return undefined;
     const { discarded, rollback, facts, refused } = comeback;
     const refusal = refused && `${this.name(refused.host)} refused its ${refused.from ? entriesText(refused.from, refused.to) : 'heartbeat'}, because term ${refused.ofTerm} was over.`;
-    if (!discarded.length) return facts.some(f => f.kind === 'first_append') ? [`${this.old} had nothing to discard.`, join(`The log of ${this.next} contains all its entries.`, refusal)] : undefined;
+    // An earlier process of the member may have discarded entries, and so does a full copy.
+    const isIntact = facts.some(f => f.kind === 'first_append') && !facts.some(f => f.kind === 'snapshot') && facts[0].lastTerm <= (this.e.old?.term ?? 0);
+    if (!discarded.length) return isIntact ? [`${this.old} had nothing to discard.`, join(`The log of ${this.next} contains all its entries.`, refusal)] : undefined;
     const entries = entriesText(Math.min(...discarded.map(f => f.from)), Math.max(...discarded.map(f => f.to)));
     if (rollback) {
       const file = rollback.files[0]?.path.replace(/.*\/(?=rollback\/)/, '').replaceAll('`', '\'');
-      return [`${this.old} rolls back ${many(rollback.writes, 'write')}.`, join(`No majority had stored ${entries}.`, file && `It saved ${many(rollback.documents, 'document')} in \`${file}\``)];
+      return [`${this.old} rolls back ${many(rollback.writes, 'write')}.`, join(`It had not committed ${entries}.`, file && `It saved ${many(rollback.documents, 'document')} in \`${file}\``)];
     }
-    const acknowledged = discarded.some(f => f.pending) ? 'Writes with w: 1 in there are lost.' : 'No write was acknowledged without a majority.';
-    return ['An old primary can commit nothing.', join(refusal, `No majority stored its ${entries}, and the log of term ${next?.term} replaces that part.`, acknowledged)];
+    const acknowledged = this.hasRollbacks ? 'Any writes with w: 1 in there are lost.' : 'No write was acknowledged without a majority.';
+    return ['An old primary can commit nothing.', join(refusal, `It had not committed its ${entries}, and the log of term ${next?.term} replaces that part.`, acknowledged)];
   }
 
   /** Returns the verdicts on the writes. Only the page's own writer can show that none was lost. @returns {Passage[]} */

@@ -37,7 +37,7 @@
  *   `writesTo` has the writes of each selected collection.
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number, restarts: number}} Writer
  * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean, ns?: string, cutsBefore?: Map<string, string[]>, map?: {at: number},
- *   move?: Move, failover?: string}} News A line appears once the page has drawn its `move`, or else the state `map`. `failover` names a set that changed its primary.
+ *   move?: Move, failover?: string, times?: number}} News A line appears once the page has drawn its `move`, or else the state `map`. `failover` names a set that changed its primary.
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
  * @typedef {{hello: any, collections: string[] | null, members: Record<string, Member>, balancer: boolean | null, config: boolean,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],

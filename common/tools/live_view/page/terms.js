@@ -34,27 +34,55 @@ const terms = {
   coordinator: 'The shard that decides whether a transaction commits. It is the first shard on which the transaction wrote.',
   participant: 'A shard on which a transaction has read or written.',
 };
-const byLowerCase = new Map(Object.entries(terms).map(([name, text]) => [name.toLowerCase(), text]));
-const pattern = new RegExp(`(?<![\\w.])(${Object.keys(terms).join('|')})s?(?!\\w|\\.\\w)`, 'gi');
+/** The terms of the replica set view. On the chunk map, some of these words have other meanings. @type {Record<string, string>} */
+const setTerms = {
+  'pre-vote': 'A trial vote before an election. It changes no term, so a member that has merely lost contact cannot depose a healthy primary.',
+  'election timeout': 'The time for which a secondary waits for a message of the primary before it starts an election.',
+  'failover time': 'The time for which the members postpone an election, so that a failover takes as long as in MongoDB.',
+  'commit point': 'The last entry that a member knows to be committed.',
+  'majority point': 'The last entry that a majority has applied. Majority reads return the data as of this entry.',
+  majority: 'More than half of the members that have a vote. Two majorities always share a member.',
+  entry: 'One write in a member’s log. The entries are numbered, and each has the term of the primary that created it.',
+  log: 'The ordered list of a replica set’s writes. Each member stores a copy.',
+  commit: 'An entry is committed when the primary knows that a majority has stored it. No later election can remove it.',
+  applied: 'A member applies an entry when it makes that change to its documents.',
+  candidate: 'A member that asks the others for their votes.',
+  arbiter: 'A member that votes, but stores no documents and never becomes the primary.',
+  heartbeat: 'A message without entries, which tells the secondaries that the primary is still running.',
+  handover: 'A primary passes its role to a secondary that has its whole log.',
+  priority: 'A setting of each member. The set prefers the highest priority for its primary, and a member with priority 0 never serves as the primary.',
+  'stood still': 'The process did not run. It may have been paused, or its machine may have been too busy.',
+  'w: 1': 'The write concern for which the primary replies without waiting for a secondary.',
+  ...Object.fromEntries(['primary', 'secondary', 'election', 'term', 'router'].map(name => [name, terms[name]])),
+};
+const byLowerCase = new Map(Object.entries({ ...terms, ...setTerms }).map(([name, text]) => [name.toLowerCase(), text]));
+const [mapPattern, setPattern] = [terms, setTerms].map(list => new RegExp(`(?<![\\w.])(${Object.keys(list).join('|')})s?(?!\\w|[.-]\\w)`, 'gi'));
 
-/** Returns the text as nodes, in which the first occurrence of each term has a tooltip. @param {string} text @returns {(Node | string)[]} */
-export function explained(text) {
-  /** @type {(Node | string)[]} */
-  const nodes = [];
+/** @typedef {(text: string) => (Node | string)[]} Explainer */
+
+/** Returns a function that turns texts into nodes, in which the first occurrence of each term has a tooltip. @returns {Explainer} */
+export function explainer(inSetView = false) {
   const seen = new Set();
-  let done = 0;
-  for (const match of text.matchAll(pattern)) {
-    const name = match[1].toLowerCase(), term = element('span', match[0], 'term');
-    if (seen.has(name)) continue;
-    seen.add(name);
-    term.tabIndex = 0;
-    term.dataset.focus = term.dataset.term = name;
-    term.setAttribute('aria-describedby', 'tip');
-    nodes.push(text.slice(done, match.index), term);
-    done = match.index + match[0].length;
-  }
-  return [...nodes, text.slice(done)];
+  return text => {
+    /** @type {(Node | string)[]} */
+    const nodes = [];
+    let done = 0;
+    for (const match of text.matchAll(inSetView ? setPattern : mapPattern)) {
+      const name = match[1].toLowerCase(), term = element('span', match[0], 'term');
+      if (seen.has(name)) continue;
+      seen.add(name);
+      term.tabIndex = 0;
+      term.dataset.focus = term.dataset.term = name;
+      term.setAttribute('aria-describedby', 'tip');
+      nodes.push(text.slice(done, match.index), term);
+      done = match.index + match[0].length;
+    }
+    return [...nodes, text.slice(done)];
+  };
 }
+
+/** Explains the terms of a single text. @type {Explainer} */
+export const explained = text => explainer()(text);
 
 /** Shows the explanation of a term below a point, or hides the tooltip. @param {string | undefined} name @param {number} [x] @param {number} [y] */
 export function showTip(name, x = 0, y = 0) {

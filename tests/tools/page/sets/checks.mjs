@@ -1,10 +1,15 @@
 // Derives the stories of a recorded history, and checks their pictures without a browser.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import zlib from 'node:zlib';
 import { layOut } from '../../../../common/tools/live_view/page/set_layout.js';
 import { tabulate } from '../../../../common/tools/live_view/page/set_logs.js';
 import { Archive } from '../../../../common/tools/live_view/page/set_records.js';
 import { storiesOf } from '../../../../common/tools/live_view/page/set_story.js';
+import { bin } from '../../../support/environment.mjs';
 
 export const FRAMES = [{ width: 1025, height: 400, narrow: false }, { width: 390, height: 0, narrow: true }];
 
@@ -12,17 +17,27 @@ export const FRAMES = [{ width: 1025, height: 400, narrow: false }, { width: 390
 export const measure = (text, bold = false, size = 12) =>
   [...text].reduce((sum, c) => sum + (/[ ,.:iljtfr-]/.test(c) ? 0.35 : /[mwMW]/.test(c) ? 0.92 : 0.63), 0) * size * (bold ? 1.13 : 1);
 
+/** Simulates the seeds, and returns a new folder with their histories. */
+export function simulate(seeds) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'histories-'));
+  const words = ['--seeds', seeds, '--jobs', `${os.availableParallelism()}`, '--histories', '--folder', folder];
+  assert.equal(spawnSync(`${bin}/simulator/simulate-cluster`, words, { stdio: 'inherit' }).status, 0, 'The simulation has failed.');
+  return folder;
+}
+
+export const historiesIn = folder => fs.readdirSync(folder, { recursive: true }).filter(name => /history-.*\.json$/.test(name)).sort().map(name => path.join(folder, name));
+
 /** Reads a JSON array of the page's events. */
 export function readHistory(file) {
   const bytes = fs.readFileSync(file);
   return JSON.parse(String(file).endsWith('.gz') ? zlib.gunzipSync(bytes) : bytes);
 }
 
-/** Returns the stories of all sets. Each also has its `set`, and its wall time `at`. */
+/** Returns the stories of all sets. Each also has its `set`, its wall time `at`, and the `origin` of its other times. */
 export function storiesIn(events) {
   const archive = new Archive();
   for (const e of events) archive.add(e);
-  return [...archive.sets.values()].flatMap(recording => storiesOf(recording).map(story => ({ ...story, set: recording.set, at: archive.origin + story.t })));
+  return [...archive.sets.values()].flatMap(recording => storiesOf(recording).map(story => ({ ...story, set: recording.set, origin: archive.origin, at: archive.origin + story.t })));
 }
 
 /** Returns all sentences of a story. */

@@ -1,7 +1,9 @@
 // Causes faults from outside the page, and compares the replica set view with the members' own reports.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../../support/cluster.mjs';
+import { bin } from '../../../support/environment.mjs';
 import { until, untilNoError } from '../../../support/wait.mjs';
 import { counts, page, press, says, snap, textOf } from '../browser.mjs';
 import { checkPicture, showStep, snapAll } from './browsing.mjs';
@@ -59,7 +61,10 @@ export const steps = {
     await cluster.kill(old.name);
     await insert();
     await openView('sh1');
-    await says('#lessons', `${old.name} has not returned yet`);
+    await says('#lessons', `${old.name} does not respond`);
+    await says('#verdict', `${old.name} was killed`);
+    await says('#count', 'Step 1 of 6');
+    await showStep(3);
     await says('#sequence', 'connection');
     await counts('#logs .entry.unknown', 1);
     await cluster.revive(old.name);
@@ -67,12 +72,15 @@ export const steps = {
     assert.doesNotMatch(await textOf('body'), /saw no error|was lost/); // only the page's writer justifies these
   },
   'the buttons and the keyboard move through the steps': async () => {
+    await showStep(3);
+    await page.locator('#lessons .term[data-term=pre-vote]').first().hover();
+    await says('#tip', 'A trial vote');
     await press('Next ▸');
     await says('#count', 'Step 4 of 6');
     await says('#note', 'is safe');
     await press('◂ Back');
     await page.keyboard.press('ArrowLeft');
-    await says('#lessons [aria-current]', 'the exit');
+    await says('#lessons [aria-current]', 'the port closed');
     await page.keyboard.press('End');
     await page.keyboard.press('ArrowRight');
     await says('#count', 'Step 6 of 6');
@@ -96,7 +104,7 @@ export const steps = {
     process.kill(old.pid, 'SIGCONT');
     await seesSuccessor('sh1', old);
     await says('#lessons', `${old.name} runs again and steps down`);
-    assert.match(await textOf('#what'), /(stalled|was paused) for/);
+    assert.match(await textOf('#what'), /(stood still|was paused) for/);
   },
   'a page that opens after a step-down of the config servers shows the handover': async () => {
     await page.goto('about:blank');
@@ -109,9 +117,10 @@ export const steps = {
   },
   'the earlier failovers of another set can be selected, and one click leads back': async () => {
     await page.selectOption('#set', 'sh1');
+    await says('#elsewhere', 'stepped down');
     await says('#lessons', 'Only silence shows the fault');
     await page.locator('#marks button:not(.minor)').first().click();
-    await says('#lessons', 'the exit');
+    await says('#lessons', 'the port closed');
     await page.locator('#back').click();
     await page.locator('#map').waitFor();
   },
@@ -144,6 +153,13 @@ export const steps = {
     await says('#what', 'no member has taken over');
     await says('#lessons', 'a candidate needs 2 of 3 votes');
     await snapAll('set-no-majority');
+  },
+  'every page shows that outage in the words of status': async () => {
+    const { text } = JSON.parse(spawnSync(`${bin}/shardlet`, ['status', '--json', '--data', cluster.data], { encoding: 'utf8' }).stdout).sets.find(set => set.set === 'sh1');
+    for (const address of ['/', '/requests.html', '/set.html#set=config']) {
+      await page.goto(`http://127.0.0.1:${cluster.port}${address}`);
+      await says('#verdict', text);
+    }
   },
   'a majority read returns the earlier value while the secondaries lag': async () => {
     await start({ rollbacks: true });

@@ -5,22 +5,12 @@
 // --runs takes the files history-*.json below a folder, as `simulate-cluster --histories` writes them, and runs no simulation.
 // --pictures also opens that many stories in Chromium, and writes screenshots to BIN/pictures. It prefers different kinds of story.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { bin } from '../../../support/environment.mjs';
-import { readHistory, storiesIn, storyProblems } from './checks.mjs';
+import { historiesIn, readHistory, simulate, storiesIn, storyProblems } from './checks.mjs';
 
 const { values: options } = parseArgs({ options: { seeds: { type: 'string', default: '1-200' }, runs: { type: 'string' }, pictures: { type: 'string', default: '0' } } });
-
-function simulate() {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'histories-'));
-  const words = ['--seeds', options.seeds, '--jobs', `${os.availableParallelism()}`, '--histories', '--folder', folder];
-  assert.equal(spawnSync(`${bin}/simulator/simulate-cluster`, words, { stdio: 'inherit' }).status, 0, 'The simulation has failed.');
-  return folder;
-}
 
 /** Returns the number of elections that a history has recorded and that led to a writable primary. */
 const countElections = events => {
@@ -44,10 +34,10 @@ async function photograph(examples) {
   assert.deepEqual(wrong, []);
 }
 
-const folder = options.runs ?? simulate(), files = fs.readdirSync(folder, { recursive: true }).filter(name => /history-.*\.json$/.test(name)).sort();
+const folder = options.runs ?? simulate(options.seeds), files = historiesIn(folder);
 const problems = [], kinds = new Map();
 let drawn = 0;
-for (const file of files.map(name => path.join(folder, name))) {
+for (const file of files) {
   try {
     const events = readHistory(file), stories = storiesIn(events);
     if (stories.filter(story => story.steps.length === 6).length < countElections(events)) problems.push(`${file}: an election has no story`);

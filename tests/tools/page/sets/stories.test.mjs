@@ -51,7 +51,7 @@ test('a kill has six steps, and the end of the old log is unknown until the memb
 
 test('only the launcher justifies "killed" and "paused", and only the writer "no error"', () => {
   const unlaunched = three.filter(e => e.type !== 'launcher');
-  assert.deepEqual([2, 3].map(term => storyAfter(unlaunched, term).mark), ['sh1-1 exited', 'sh1-3 stalled']);
+  assert.deepEqual([2, 3].map(term => storyAfter(unlaunched, term).mark), ['sh1-1 exited', 'sh1-3 stood still']);
   assert.doesNotMatch(textOf(storyAfter(three, 2)), /no error|was lost/);
   const { at } = storyAfter(three, 2), written = lost => storyAfter([...three,
     { type: 'writer_set', at, set: 'sh1', longest: { sentAt: at + 1, ms: 45, attempts: 1, errors: 0 } }, { type: 'writer_checked', at, set: 'sh1', through: at + 2000, lost }], 2);
@@ -61,7 +61,7 @@ test('only the launcher justifies "killed" and "paused", and only the writer "no
 
 test('a pause shows the refused pre-vote and the discarded entry, and omits the late answers of the old primary', () => {
   const story = storyAfter(three, 3);
-  says(story, /sh1-2 gives up first, after 1,185 ms/, /sh1-1 refused sh1-2, because it still trusted its primary/, /discards 1 entry/);
+  says(story, /sh1-2 notices it after 1,185 ms. Its pre-vote fails/, /sh1-1 refused sh1-2, because it still trusted its primary/, /discards 1 entry/);
   assert.deepEqual(arrowsOf(story, 2).slice(-2), ['pre-vote sh1-2>sh1-1', 'no, I have a primary sh1-1>sh1-2']);
   assert.doesNotMatch(arrowsOf(story, 6).join(), /no, /);
   assert.equal(statesOf(story.steps[5], 2, 'discarded').filter(state => state === 'discarded').length, 1);
@@ -72,7 +72,7 @@ test('a pause shows the refused pre-vote and the discarded entry, and omits the 
 test('a step-down, a cut, a false suspicion and two faults in a row are told apart', () => {
   says(storyAfter(three, 4), /sh1-1 stepped down/, /It was asked to step down/);
   says(storyAfter(three, 5), /sh1-2 was cut off/, /It had stepped down without a majority/);
-  says(storyAfter(three, 6), /The election needed several rounds/, /too few members answered/);
+  says(storyAfter(three, 6), /The election needed several rounds/, /Too few members answered/);
   const doubt = storiesIn(three).find(story => story.id.startsWith('doubt'));
   assert.deepEqual([doubt.minor, doubt.steps.length, doubt.headline[0]], [true, 1, 'sh1-2 lost contact with the primary sh1-1']);
 });
@@ -93,7 +93,7 @@ test('a clock with an error neither reorders messages nor gives exact durations'
 test('seven members lose their majority, and the story ends with the election', () => {
   const events = eventsOf('seven-members'), story = storyAfter(events, 5);
   says(storyAfter(events, 2), /wins with 4 of 7 votes/);
-  says(story, /sh1-2 lost its majority, and no member has taken over/, /Too few members can vote/, /a candidate needs 4 of 7 votes/);
+  says(story, /sh1-2 lost its majority, and no member has taken over/, /a candidate needs 4 of 7 votes/);
   assert.equal(story.steps.length, 3);
 });
 
@@ -122,7 +122,7 @@ test('a split vote shows both candidates and the later winner', () => {
     [3000, 'c', 'timeout', 3, 'candidate', { reason: 'retry' }], ...ballot(3001, 'c', 'b', 4, true), ...ballot(3004, 'c', 'b', 4, false),
     [3007, 'c', 'won', 4, 'elected', { votes: 2, voters: 3 }], [3010, 'c', 'writable', 4, 'primary'],
   ].sort((a, b) => a[0] - b[0])));
-  says(story, /a fell silent, and c took over/, /split the vote/);
+  says(story, /a fell silent, and c took over/, /Several candidates competed/);
   assert.deepEqual(arrowsOf(story, 3).filter(text => text.startsWith('no')), ['no, I have voted c>b', 'no, I have voted b>c']);
   assert.deepEqual(storyProblems(story), []);
 });
@@ -154,7 +154,7 @@ test('the writer of a plain set gets its reply only for the entry of its own ins
 });
 
 test('a story names the members whose absence or freeze prolonged the outage', () => {
-  says(storyAfter(plain, 5), /rs0-1 was not responding. rs0-3 is frozen, so it does not stand/, /rs0-3 won first. It is frozen/);
+  says(storyAfter(plain, 5), /rs0-1 was not responding. rs0-3 is frozen, so it does not stand at first/, /rs0-3 won first. It is frozen/);
   const story = storyAfter(plain, 7);
   says(story, /rs0-2 and rs0-3 were not responding/);
   assert.equal(layOut(story, 1, FRAMES[0], measure).labels.filter(label => label.kind === 'on stalled').length, 2);
