@@ -2,6 +2,7 @@
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view_internal.h"
+#include "common/store/reads/relocation.h"
 
 static const struct version *version_with(struct view *v, struct view_collection *p, const struct index *i,
                                           struct key key) {
@@ -46,6 +47,8 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
 bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t *file, int64_t rid,
                    const bson_t **doc) {
   const struct version *x = view_version(v, view_part(v, c), rid);
+  // If the view has advanced, the row may come from a discarded version, which has no file.
+  if (!x && v->shown > v->time) return store_follow_rid(c, a, file, rid, doc);
   if (!x) return store_find_rid(c, a, *file, rid, doc);
   if (x->own) *file = x->file;
   if (doc) *doc = document_in(a, v, x);

@@ -40,7 +40,7 @@ bool relocation_hides(const struct scan *s, int64_t rid) {
 bool store_follow_rid(struct collection *c, struct arena *a, uint32_t *file, int64_t rid, const bson_t **doc) {
   const struct collection_core *core = core_of(c);
   if (store_find_rid(c, a, *file, rid, doc)) return true;
-  for (size_t i = 0; core->relocated && i < core->n_files; i++) {
+  for (size_t i = 0; (core->relocated || !*file) && i < core->n_files; i++) {
     uint32_t other = core->files[i]->table.file;
     if (core->files[i]->state != FILE_ACTIVE || other == *file || !store_find_rid(c, a, other, rid, doc)) continue;
     *file = other;

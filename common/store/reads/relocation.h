@@ -17,7 +17,8 @@ struct store_file;
 void scan_follow_relocations(struct scan *s);
 // Returns true if a document has moved during the scan. The scan may then have returned only some of its keys.
 bool scan_met_relocation(const struct scan *s);
-// Reads a document by its record id, like store_find_rid(). If the document has moved, also sets *file to its new file.
+// Reads a document by its record id, like store_find_rid(). If the document has moved, or if *file is 0, searches for its
+// file and sets *file.
 bool store_follow_rid(struct collection *c, struct arena *a, uint32_t *file, int64_t rid, const bson_t **doc);
 
 // --- for the store ---

@@ -302,9 +302,13 @@ static void test_scan_outlives_its_history(void **state) {
   rewrite(f, N, 1);
   struct view_scan *s = view_scan_open(f->a, v, coll(f, UUID_A), &(struct scan_spec){0});
   for (int rid = 1; rid <= N; rid++) {
-    assert_int_equal(next_rid(s), rid);
+    struct scan_row row;
+    assert_true(view_scan_next(s, &row, &err));
+    assert_int_equal(row.rid, rid);
     if (rid == 3) history_begin(&f->s->history, f->s->last_ts);
     if (rid == 6) rewrite(f, N, 2);
+    // A sorted merge and a text search keep a row, and fetch its document in a later batch.
+    assert_true(view_find_rid(v, coll(f, UUID_A), f->a, &row.file, row.rid, NULL));
   }
   assert_int_equal(next_rid(s), 0);
   view_scan_close(s);
