@@ -1,4 +1,4 @@
-// Explains why the majority reads of a replica set return old data. No function yields.
+// Reports when the majority reads of a replica set return old data. No function yields.
 #ifndef SHARDLET_CLI_WATCH_MAJORITY_READS_H
 #define SHARDLET_CLI_WATCH_MAJORITY_READS_H
 

@@ -35,6 +35,11 @@ export const steps = {
       await snapSizes(`compose-${shards}`);
     }
   },
+  'the map opens on the collection that is in use': async () => {
+    await openCompose(2);
+    await emit({ type: 'collections', names: ['shop.archive', 'shop.orders', 'shop.visits'] }, { type: 'rate', shards: [['sh1', 0, 5, 0, 0, { 'shop.visits': 5 }]], waiting: [] });
+    await page.waitForFunction(() => document.getElementById('collection').value === 'shop.visits');
+  },
   'the first screen has room for the same names': async () => {
     for (const shards of [12, 2]) {
       await open(cluster.port);

@@ -146,12 +146,13 @@ test('the page names a cut between two sets once, with its consequence', () => {
   assert.match(pageAfter(cut('sh1', 'sh2')).text, /commits of transactions that write to both/);
 });
 
-test('the outcome of a waiting rejection replaces its line', () => {
+test('the outcome of a waiting rejection replaces its line, and equal rejections share one', () => {
   const details = { id: 1, error: 'StaleConfig', command: 'find', ns: 'shop.orders', shard: 'sh1', wanted: '2|1', retriedOn: [] };
   const stale = more => ({ type: 'stale', time: 1500, router: 'r:1', name: 'r', details: { ...details, ...more } });
   const { news } = pageAfter(stale({ waiting: true }), stale({ id: 2, outcomeOf: 1, retriedOn: ['sh2'] }));
   assert.match(news, /retried on sh2/);
   assert.doesNotMatch(news, /not been able/);
+  assert.match(pageAfter(stale({}), stale({ id: 2 }), stale({ id: 3 })).news, /replied StaleConfig. \(3 times\)$/);
 });
 
 test('with realisticFailures, the page says what clients would wait for', () => {

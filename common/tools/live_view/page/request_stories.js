@@ -23,6 +23,7 @@ const waits = {
   session: ['busy session', '{by} waited for another command of the session'], work: ['internal work', '{by} waited for internal work'],
   criticalSection: ['critical section', '{on} was in a critical section'], prepared: ['prepared transaction', '{by} waited for a prepared transaction'],
   hold: ['hold', '{by} waited at a hold'], stall: ['stall', '{by} was stalled'], delay: ['injected delay', '{by} waited for an injected delay'],
+  cut: ['client cut', '{by} was cut from the client'], handover: ['handover', '{by} was in a change of primaries'],
   ddl: ['DDL operation', '{by} waited for a DDL operation'], diskSpace: ['disk space', '{by} waited for disk space'], fsyncLock: ['fsyncLock', '{by} waited for fsyncUnlock'],
   idleShard: ['idle shard', '{by} waited for an idle shard'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} was slow to reply'],
 };
@@ -37,6 +38,8 @@ const verdicts = { yes: 'applied', no: 'not applied', unknown: 'may have been ap
 export const span = ms => (ms < 1 ? '<1 ms' : duration(Math.floor(ms)));
 /** @param {string} template @param {Record<string, any>} wait */
 const fill = (template, wait) => template.replace(/ in \{on\}/, part => (wait.on ? part : '')).replace(/\{(\w+)\}/g, (_, field) => setText(wait[field] ?? (field === 'on' ? 'a collection' : 'a member')));
+/** A member that holds a write during a handover names no set. @param {Record<string, any>} wait */
+const kindOf = wait => (wait.for === 'primary' && !wait.on ? 'handover' : wait.for);
 /** @param {{start: number, ms: number}} x */
 export const endOf = x => x.start + x.ms;
 /** Counts the requests that the records stand for. @param {RequestRecord[]} records */
@@ -61,7 +64,7 @@ export function originOf(r, { failover, migrated, set: plainSet }) {
   /** @type {Origin['link']} */
   const link = isAboutChunks && ns ? [migrated ? 'Show the migration' : 'Show the chunks', `/#${new URLSearchParams({ ns, ...!r.running && { at: `${Math.round(r.start)}` } })}`]
     : failover?.link ?? (set && (cause || !r.code || !plainSet) && !isOnlyMarked(r) ? [`Show ${setText(set)}`, `${setViewUrl(set)}&live`] : undefined);
-  const heading = cause ? (waits[cause.for] ?? waits.other)[1] : '';
+  const heading = cause ? (waits[kindOf(cause)] ?? waits.other)[1] : '';
   if (heading) return { link, title: fill(r.running ? heading.replace(/waited|sent|found|was/, verb => presentTense[verb]) : heading, cause) };
   if (failed && isStale(failed)) return { link, title: `${r.server} had a stale routing table` };
   if (failed && failed.errorName !== r.error) return { link, title: `A call to ${setText(failed.on)} failed` };
@@ -132,13 +135,13 @@ export function summaryOf(row) {
 function linesOf(r, step, inner) {
   const isCall = step.for === 'reply', silence = inner.find(s => s.for === 'silence' && s.on === step.on && s.ms > 0.8 * step.ms);
   /** @param {RequestStep} s @param {string} name */
-  const label = (s, name = fill(waits[s.for]?.[0] ?? s.for, s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
+  const label = (s, name = fill(waits[kindOf(s)]?.[0] ?? s.for, s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
   const isSilent = (/** @type {RequestStep} */ s) => s.for === 'silence' || s.for === 'stoodStill', open = (/** @type {RequestStep} */ s) => (s.running ? ' open' : '');
   const reported = inner.filter(s => !(silence && isSilent(s)) && s.ms >= Math.max(r.ms / 10, 1) && (s.for !== 'reply' || s.ms >= 100)).sort((a, b) => b.ms - a.ms).slice(0, mostInnerWaits).sort((a, b) => a.start - b.start);
   const kind = silence || isSilent(step) ? 'silent' : step.error || step.running || step.for === 'primary' ? 'wait' : isCall ? 'ok' : 'own';
   const followsFailure = r.steps.some(s => s.for === 'reply' && s.error && !isStale(s) && s.set === step.set && s !== step && endOf(s) <= step.start + 1);
   const text = silence ? `${step.on} ${silence.running ? 'has sent' : 'sent'} nothing for ${span(silence.ms)}` : isCall ? label(step, `${followsFailure ? 'retry: ' : ''}${step.on}`)
-    : label(followsFailure && step.for === 'primary' ? { ...step, on: undefined } : step);
+    : label(step, followsFailure && kindOf(step) === 'primary' ? 'no primary' : undefined);
   const versions = step.stale?.sent && step.stale.wanted ? ` · sent ${step.stale.sent}, has ${step.stale.wanted}` : '';
   /** @type {Line} */
   const first = [[kind + open(step), text]];

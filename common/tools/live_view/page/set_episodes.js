@@ -177,7 +177,7 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
   e.asked = electionStart(e);
   // A later failure of the old primary is not the cause of this outage.
   const absences = old ? lives.get(old.host)?.absences.filter(a => a.kind !== 'unknown' && a.to > fault && a.from < Math.min(e.asked, end, fault + onsetMs) + 1e-3) : [];
-  const isFitting = (/** @type {Absence} */ a) => (e.cause === 'exit' ? a.kind === 'exited' : e.cause !== 'silence' || (a.kind !== 'exited' && (a.kind !== 'stalled' || a.to > fault + onsetMs / 2)));
+  const isFitting = (/** @type {Absence} */ a) => (e.cause === 'exit' ? a.kind === 'exited' || a.word === 'unreachable' : e.cause !== 'silence' ? !a.suspected : (a.kind !== 'exited' && (a.kind !== 'stalled' || a.to > fault + onsetMs / 2)));
   e.absence = e.trigger ? undefined : absences?.filter(isFitting).sort((a, b) => a.from - b.from)[0];
   if (e.kind === 'doubt') return e;
   e.isolated = e.cause === 'silence' && !e.absence && ranOn(e);

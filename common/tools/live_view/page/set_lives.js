@@ -5,12 +5,12 @@ import { isFailure } from './set_records.js';
 /**
  * @typedef {{host: string, term: number, t: number, won?: Fact, writable?: Fact, served: boolean, established: boolean}} Reign
  *   The leadership of one term. `served` is true if a record shows its leader as the primary. It is established unless the records show that it never got that far.
- * @typedef {{from: number, to: number, kind: 'exited' | 'stalled' | 'silent' | 'unknown', word: string}} Absence
- *   `word` is the most exact description that the evidence supports.
+ * @typedef {{from: number, to: number, kind: 'exited' | 'stalled' | 'silent' | 'unknown', word: string, suspected?: boolean}} Absence
+ *   `word` is the most exact description that the evidence supports. It is `suspected` if only a member reports it, which may itself be cut off.
  */
 
 /** These records name the leader of their own term as their peer. */
-const namesLeader = ['following', 'first_append', 'caught_up', 'connection_closed', 'connection_refused'];
+const namesLeader = ['following', 'first_append', 'caught_up'];
 /** These records precede the one that explains a new role, but already have that role. */
 const anticipating = ['last_append', 'vote_received'];
 /** These records follow a message of their peer. */
@@ -28,8 +28,10 @@ export function reignsOf({ facts, readings }) {
   /** @type {Map<number, Reign>} */
   const reigns = new Map();
   for (const f of facts) {
-    const host = leads(f) ? f.host : namesLeader.includes(f.kind) || isSuspicion(f) ? f.peer : undefined;
-    if (!host || (!leads(f) && f.kind !== 'following' && f.kind !== 'first_append' && [...reigns.keys()].some(term => term > f.term))) continue;
+    // A member that has lost its primary may already be in a later term, unless it has an entry of its own term.
+    const hasLost = (isSuspicion(f) || f.kind === 'connection_closed' || f.kind === 'connection_refused') && f.lastTerm === f.term;
+    const host = leads(f) ? f.host : namesLeader.includes(f.kind) || hasLost ? f.peer : undefined;
+    if (!host || (hasLost && [...reigns.keys()].some(term => term > f.term))) continue;
     /** @type {Reign} */
     const reign = reigns.get(f.term) ?? { host, term: f.term, t: f.t - (f.peer === host ? f.silenceMs ?? 0 : 0), served: false, established: false };
     reigns.set(f.term, reign);
@@ -87,7 +89,10 @@ function absencesBetween(recording, host, from, to, restarts) {
       const isDead = deadAt < soon + 1 || (recording.runs.get(f.run)?.seenAt ?? -Infinity) > deadAt - 1000;
       if (lastSign > -Infinity && !absences.some(a => a.to > noticed)) absences.push({ from: lastSign, to: noticed, kind: 'unknown', word: 'unknown' });
       absences.push({ from: noticed, to: back, kind: 'exited', word: has('launcher killed', lastSign, soon) ? 'killed' : isDead ? 'exited' : 'exited or cut off' });
-    } else absences.push({ from: lastSign, to: back, kind: 'silent', word: has('launcher paused', lastSign, Math.min(soon, lastSign + sameFailureMs)) ? 'paused' : 'silent' });
+    } else {
+      const word = has('launcher paused', lastSign, Math.min(soon, lastSign + sameFailureMs)) ? 'paused' : 'silent';
+      absences.push({ from: lastSign, to: back, kind: 'silent', word, suspected: !failures.some(s => s.t > lastSign && s.t < soon) });
+    }
   }
   for (const { t, role } of failures) {
     const back = backAfter(t), soon = Math.min(back, t + sameFailureMs), isKilled = role === 'launcher killed' || (role === 'unreachable' && has('launcher killed', t, soon));
@@ -125,6 +130,9 @@ export class Life {
 
   /** @param {number} t */
   absenceAt(t) { return this.absences.find(a => a.from <= t && t < a.to); }
+
+  /** Returns true if the member is known to have been absent at a time. @param {number} t */
+  wasAway(t) { return this.absences.some(a => a.from <= t && t < a.to && a.kind !== 'unknown' && !a.suspected); }
 
   /** Returns true if the member's own records cover a time. @param {number} t */
   isRecorded(t) { return this.runs.some(run => run.from <= t && t <= run.to); }

@@ -46,16 +46,16 @@ function exitOf(interval, old, witnesses, heard) {
   if (!refused || about.some(f => isSuspicion(f) && f.t >= heard && f.t < refused.t)) return undefined;
   const closed = about.find(f => f.kind === 'connection_closed' && f.t > refused.t - heartbeatMs) ?? refused;
   if (!mayBeLate(interval, closed, closed.t)) return { cause: 'exit', heard: Math.min(heard, closed.t), fault: closed.t, dated: isConfirmed(interval, closed, closed.t) };
-  const seen = interval.lives.get(old.host)?.absences.find(a => a.word === 'killed' && a.from < closed.t - heartbeatMs && a.from > heard), fault = seen?.from ?? closed.t;
+  const stall = interval.lives.get(closed.host)?.absences.findLast(a => a.kind === 'stalled' && a.from < closed.t)?.from ?? heard;
+  const seen = interval.lives.get(old.host)?.absences.find(a => ['killed', 'unreachable'].includes(a.word) && a.from > stall && a.from < closed.t && a.to > closed.t - heartbeatMs), fault = seen?.from ?? closed.t;
   return { cause: 'exit', heard: Math.min(heard, fault), fault, dated: false, late: !seen };
 }
 
 /** Returns the onset according to the members that have lost the old primary. @param {Interval} interval @param {Reign} old @param {Fact[]} witnesses @returns {Onset} */
 function witnessedOnset(interval, old, witnesses) {
   const { recording, lives, next } = interval, last = heardBy(witnesses[witnesses.length - 1]), voters = recording.configAt(last).filter(m => m.votes).map(m => m.host);
-  const isAbsent = (/** @type {string} */ host, /** @type {number} */ t) => (lives.get(host)?.absenceAt(t)?.kind ?? 'unknown') !== 'unknown';
   // The outage begins when the primary has lost its majority. One member may have lost contact long before, or may have kept it for longer.
-  const lacking = Math.ceil(voters.length / 2) - voters.filter(host => host !== old.host && isAbsent(host, last) && !witnesses.some(w => w.host === host)).length;
+  const lacking = Math.ceil(voters.length / 2) - voters.filter(host => host !== old.host && lives.get(host)?.wasAway(last) && !witnesses.some(w => w.host === host)).length;
   const decisive = witnesses.filter(w => voters.includes(w.host))[Math.max(1, lacking) - 1], lostAt = decisive ? heardBy(decisive) : last;
   const winner = witnesses.find(w => w.host === next?.host && Math.abs(heardBy(w) - lostAt) < heartbeatMs / 2), heard = winner ? heardBy(winner) : lostAt;
   const exit = exitOf(interval, old, witnesses, heard);
@@ -70,7 +70,7 @@ function unwitnessedOnset({ recording, lives, facts, next }, old, since) {
   const life = lives.get(old.host), served = [...facts, ...recording.readings].filter(s => s.host === old.host && s.term === old.term && s.role === 'primary');
   const alive = Math.max(since, ...served.map(s => s.t)), restart = facts.find(f => f.kind === 'started' && f.host === old.host && f.t > alive);
   const sign = facts.find(f => f.t > alive && (f.term > old.term || f.kind === 'vote_requested')), end = restart?.t ?? sign?.t ?? next?.t ?? Infinity;
-  const failure = life?.absences.filter(a => a.kind !== 'unknown' && a.kind !== 'stalled' && a.from >= alive && a.from < end && a.to >= Math.min(end, Number.MAX_VALUE)).sort((a, b) => a.from - b.from)[0];
+  const failure = life?.absences.filter(a => a.kind !== 'unknown' && a.kind !== 'stalled' && !a.suspected && a.from >= alive && a.from < end && a.to >= Math.min(end, Number.MAX_VALUE)).sort((a, b) => a.from - b.from)[0];
   const fault = failure?.from ?? (end < Infinity ? end : facts.at(-1)?.t ?? alive);
   // Without the winner's record, the election may have preceded the restart.
   const cause = restart && (!next || next.won) ? 'restart' : 'unknown';

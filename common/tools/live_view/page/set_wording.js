@@ -65,7 +65,7 @@ export class Wording {
     if (trigger?.reason === 'no_majority') return ['lost its majority', 'stepped down'];
     if (trigger) return ['stepped down', 'stepped down'];
     if (absence?.word === 'killed') return ['was killed', 'killed'];
-    if (absence?.word === 'exited') return ['exited', 'exited'];
+    if (absence?.word === 'exited' || (cause === 'exit' && absence?.word === 'unreachable')) return ['exited', 'exited'];
     const ranOn = lives.get(old?.host ?? '')?.runs.some(run => run.from < fault && run.to > fault + 100);
     if (cause === 'exit') return ranOn ? ['refused connections', 'cut off'] : ['exited or was cut off', 'exited or cut off'];
     if (absence?.kind === 'stalled') return [`${absence.word === 'paused' ? 'was paused' : 'stood still'} for ${span(absence.to - absence.from)}`, absence.word];
@@ -79,7 +79,7 @@ export class Wording {
   /** Names the other members that were away when the outage began. */
   absentees() {
     const { hosts, lives, old, fault } = this.e;
-    const away = hosts.filter(host => host !== old?.host && (lives.get(host)?.absenceAt(fault)?.kind ?? 'unknown') !== 'unknown');
+    const away = hosts.filter(host => host !== old?.host && lives.get(host)?.wasAway(fault));
     return away.length ? `${this.names(away)} ${away.length > 1 ? 'were' : 'was'} not responding.` : '';
   }
 
@@ -106,16 +106,17 @@ export class Wording {
   lacksSuccessor() {
     const { recording, config, lives, old, fault, voters } = this.e;
     const hasNotVoted = (/** @type {string} */ host) => (recording.isAway(host)
-      ? lives.get(host)?.absences.some(a => ['killed', 'exited', 'paused'].includes(a.word) && a.from <= fault + 1000 && a.to === Infinity)
+      ? lives.get(host)?.absences.some(a => ['killed', 'exited', 'paused'].includes(a.word) && a.from <= fault + (host === old?.host ? 1000 : 0) && a.to === Infinity)
       : recording.probes.has(host) && recording.latest.get(host)?.term === old?.term);
     return voters - config.filter(m => m.votes && hasNotVoted(m.host)).length < majorityOf(voters);
   }
 
   /** Explains how long a failover took. */
   reason() {
-    const { cause, next, fault, asked, rounds, final, trigger, voters, dated } = this.e;
+    const { cause, next, fault, asked, rounds, final, trigger, voters, dated, facts } = this.e;
     if (rounds.some(r => r !== final && r.t >= asked) && (next?.t ?? 0) - asked > 500) return join(this.absentees(), 'The election needed several rounds.');
-    if (cause === 'exit' && asked - fault <= 1000) return final && dated ? 'Its closed port showed the fault at once, without an election timeout.' : 'The others found its port closed.';
+    const wasPrompt = dated && facts.some(f => f.kind === 'timeout' && f.reason === 'exit' && f.host === final?.host);
+    if (cause === 'exit' && asked - fault <= 1000) return wasPrompt ? 'Its closed port showed the fault at once, without an election timeout.' : 'The others found its port closed.';
     if (cause === 'exit') return this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : join(this.absentees(), this.withheld()?.text) || 'The others found its port closed.';
     if (cause === 'silence') return this.e.isolated ? 'It kept running, but the others could not hear it, and waited for a timeout.' : 'A timeout revealed its silence.';
     if (cause === 'handover') return this.isSmooth ? `${this.old} chose its successor, so that member did not wait for an election timeout.` : `It tried to hand over to ${this.name(this.successor)}.`;
@@ -178,7 +179,7 @@ export class Wording {
     if (cause === 'exit' && refused.length) {
       const witnesses = refused.filter(f => f.t <= Math.max(asked, refused[0].t)).map(f => f.host), several = new Set(witnesses).size > 1;
       const withheld = this.withheld(), delayed = withheld && asked - withheld.t > 500 && withheld.text;
-      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (several && 'Their waits differ, to avoid a split vote.');
+      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (new Set(refused.map(f => f.delayMs)).size > 1 && several && 'Their waits differ, to avoid a split vote.');
       return [`${this.names(witnesses)} ${several ? 'find' : 'finds'} the port closed`, join(`The connection of ${this.old} closes, and a new one is refused${dated ? ` ${span(refused[0].t - fault)} later` : ''}.`, wait)];
     }
     if (cause === 'step down') return [`${this.old} steps down`, trigger?.reason === 'no_majority' ? 'It has not heard from a majority for an election timeout.' : 'No record shows a handover.'];
@@ -187,7 +188,8 @@ export class Wording {
     const doubted = rounds.some(r => r.host === first.host && r.t < asked && r.ballots.length === 1 && refusalsOf(r).some(reply => reply.t < asked && reply.peer !== old?.host && reply.answer?.reason === 'has_primary'));
     const withheld = this.withheld(first.host);
     const sequel = first.kind === 'postponed' ? 'The election waits for the failover time.' : withheld ? withheld.text : doubted ? 'Its pre-vote fails, because one member’s doubt is not enough.' : 'Each secondary waits for a random time.';
-    return ['Only silence shows the fault', `${this.name(first.host)} notices it after ${span(first.silenceMs)}. ${sequel}`];
+    const closed = about.find(f => f.kind === 'connection_closed' && f.t < first.t), noticed = `${this.name(first.host)} notices the silence after ${span(first.silenceMs)}. ${sequel}`;
+    return closed ? ['A closed connection proves no exit', `${this.name(closed.host)} sees its connection close. ${noticed}`] : ['Only silence shows the fault', noticed];
   }
 
   /** Describes the demonstration's requests to a primary that is cut off. @param {ClientRequest[]} requests @returns {Passage | undefined} */
@@ -236,8 +238,8 @@ export class Wording {
     if (unanswered && failed.some(r => repliesOf(r).some(x => x.granted === undefined))) return [title, 'Too few members answered an earlier pre-vote.'];
     if (failed.length) return [title, 'Another round had no known winner.'];
     if (this.isSmooth) return [title, 'It has the whole log, and asks for votes without a pre-vote.'];
-    const trial = final.ballots[0].preVote && 'A pre-vote first tests whether it can win.';
-    return [title, join(trial, `The vote begins term ${next.term}, and its log is new enough.`, abstains)];
+    const trial = final.ballots[0].preVote && 'Its log is new enough, so a majority agrees in the pre-vote.';
+    return [title, join(trial, `The vote begins term ${next.term}.`, abstains)];
   }
 
   /** @returns {Passage} */

@@ -76,7 +76,7 @@ const faults = [
 /** A duration counts from the story's time, so the old primary must not have been followed by the winner's voters after it. */
 function tookOver(f, name, span, mustServe) {
   if (!f.chooseWinner(name) || (mustServe && f.served?.term !== f.won.term)) return false;
-  const followed = f.truth.find({ peer: f.old.name, term: f.term, name }).some(r => r.at - r.silenceMs > f.at + NEAR_MS && !f.isAway(name, r.at - r.silenceMs));
+  const followed = f.truth.find({ peer: f.old.name, term: f.term, name }).some(r => r.at - r.silenceMs > f.at + NEAR_MS && ![name, f.old.name].some(member => f.isAway(member, r.at - r.silenceMs)));
   return !span || (!followed && [f.won, f.served].some(r => r && lasted(span, r.at - f.at)));
 }
 const outcomes = [
@@ -124,12 +124,14 @@ const pageRules = compile([
   [`${NAME} starts again`, (f, name) => f.truth.changes.some(c => c.name === name && c.what === 'started' && c.at > f.old.at && c.at < (f.won?.at ?? f.now))],
   [`${NAMES} finds? the port closed`, (f, names) => namesIn(names).every(name => f.during({ kind: 'connection_refused', name, peer: f.old.name }).length)],
   [`The connection of ${NAME} closes, and a new one is refused(?: ${SPAN} later)?`, (f, peer, span) => f.during({ kind: 'connection_refused', peer }).some(r => !span || lasted(span, r.at - f.at))],
-  [`${NAME} notices it after ${SPAN}`, (f, name, span) => f.noticed(name, f.old.name, span)],
+  [`${NAME} notices the silence after ${SPAN}`, (f, name, span) => f.noticed(name, f.old.name, span)],
+  [`${NAME} sees its connection close`, (f, name) => f.during({ kind: 'connection_closed', name, peer: f.old.name }).length],
+  ['Their waits differ, to avoid a split vote', f => new Set(f.during({ kind: 'connection_refused' }).map(r => r.delayMs)).size > 1],
   ['Its pre-vote fails, because one member’s doubt is not enough', f => refused(f, ...f.during({ kind: 'vote_answered', reason: 'has_primary', peer: f.subject }).slice(0, 1).flatMap(r => [r.name, r.peer]))],
   [`${NAME} refused ${NAME}(?:, because (.*)| for an unknown reason)`, refused],
   [`${NAME} wins with ${N} of ${N} votes`, (f, name, votes, voters) => isWinner(f, name) && f.won.votes === numberOf(votes) && f.won.voters === numberOf(voters)],
   [`${NAME} wins term ${N}`, (f, name, term) => f.chooseWinner(name, numberOf(term))],
-  [`The vote begins term ${N}, and its log is new enough`, (f, term) => f.won.term === numberOf(term)],
+  [`The vote begins term ${N}`, (f, term) => f.won.term === numberOf(term)],
   [`${NAME} elects itself`, (f, name) => isWinner(f, name) && f.won.voters === 1],
   [`${NAME} won first(?:, but it lost that role before it accepted writes)?`, (f, name) => f.during({ kind: 'won', name }).some(r => r !== f.won && !f.truth.find({ kind: 'writable', term: r.term }).length)],
   ['It .*, so it only passed on its log and its role', f => f.during({ kind: 'won', caretaker: true }).length],

@@ -61,7 +61,7 @@ test('only the launcher justifies "killed" and "paused", and only the writer "no
 
 test('a pause shows the refused pre-vote and the discarded entry, and omits the late answers of the old primary', () => {
   const story = storyAfter(three, 3);
-  says(story, /sh1-2 notices it after 1,185 ms. Its pre-vote fails/, /sh1-1 refused sh1-2, because it still trusted its primary/, /discards 1 entry/);
+  says(story, /sh1-2 notices the silence after 1,185 ms. Its pre-vote fails/, /sh1-1 refused sh1-2, because it still trusted its primary/, /discards 1 entry/);
   assert.deepEqual(arrowsOf(story, 2).slice(-2), ['pre-vote sh1-2>sh1-1', 'no, I have a primary sh1-1>sh1-2']);
   assert.doesNotMatch(arrowsOf(story, 6).join(), /no, /);
   assert.equal(statesOf(story.steps[5], 2, 'discarded').filter(state => state === 'discarded').length, 1);
@@ -125,6 +125,25 @@ test('a split vote shows both candidates and the later winner', () => {
   says(story, /a fell silent, and c took over/, /Several candidates competed/);
   assert.deepEqual(arrowsOf(story, 3).filter(text => text.startsWith('no')), ['no, I have voted c>b', 'no, I have voted b>c']);
   assert.deepEqual(storyProblems(story), []);
+});
+
+const elected = (time, host, term) => [[time, host, 'won', term, 'elected', { votes: 2, voters: 3 }], [time + 1, host, 'writable', term, 'primary']];
+
+test('an earlier fault of the same term does not date a later one', () => {
+  const story = storyAfter(scripted([...elected(0, 'a', 2), [1000, 'a', 'stood_still', 2, 'primary', { ms: 900 }],
+    [1000, 'b', 'postponed', 2, 'follower', { peer: 'a', reason: 'stalled', silenceMs: 900 }], [4000, 'a', 'started', 2, 'follower'], ...elected(4500, 'b', 3)]), 2);
+  assert.deepEqual([story.headline[0], story.at - 1e6], ['a restarted, and b took over', 4000]);
+});
+
+test('only a member that has asked for votes has a failed pre-vote', () => {
+  const story = storyAfter(scripted([[1200, 'b', 'timeout', 2, 'follower', { peer: 'a', reason: 'silence', silenceMs: 1200 }], [1200, 'b', 'withheld', 2, 'follower', { reason: 'priority' }],
+    [1500, 'c', 'timeout', 2, 'candidate', { peer: 'a', reason: 'silence', silenceMs: 1500 }], ...elected(1505, 'c', 3)]), 2);
+  assert.equal(story.steps[1].says[1], 'b notices the silence after 1,200 ms. b has priority 0, so it does not stand.');
+});
+
+test('a member keeps the launcher’s name when it gets another _id', () => {
+  const renamed = three.map(e => (e.type === 'member' && e.name === 'sh1-1' ? { ...e, name: 'sh1-4' } : e));
+  assert.equal(storyAfter(renamed, 2).mark, 'sh1-1 killed');
 });
 
 test('the demonstration of lag shows the values of its own requests, and the majority point', () => {
