@@ -72,7 +72,7 @@ void memory_adapt_allocator(void) {
 bool memory_keep_batches(void) {
   enum { BLOCK_BYTES = 31 << 20 };
   if (memory_for_batch(BLOCK_BYTES) < BLOCK_BYTES) return false;
-  void *volatile block = memory_spare().extra > 0 ? malloc(BLOCK_BYTES) : NULL; // malloc() may return NULL too
+  void *volatile block = memory_spare().extra > 0 ? malloc(BLOCK_BYTES) : NULL; // may be NULL
   free(block);
   return true;
 }

@@ -776,6 +776,7 @@ export interface TroubledRequest {
   /** The name of the code. */
   error?: string;
   running?: boolean;
+  /** True if the client's connection had closed before the reply. A running request can have this field too. */
   clientLeft?: boolean;
   /** The verdict on a write or a commit. It describes only this command, and not an earlier attempt. */
   applied?:

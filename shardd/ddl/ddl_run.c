@@ -238,7 +238,7 @@ static bool wait_for(struct operation *op, struct job *j, bool is_own, struct er
   WAITING(op, ddl, "a DDL operation on {on}", .on = arena_strdup(op->arena, j->scope.ns ? j->scope.ns : j->db));
   if (is_own) {
     waiting.kind = WAITS_work;
-    waiting.detail = "the DDL operation";
+    waiting.detail = "the shards to carry out the command";
   }
   while (!j->done) {
     bool timed_out;

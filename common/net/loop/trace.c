@@ -200,6 +200,14 @@ void trace_give_up(struct operation *op, const char *why) {
   if (t && !t->gave_up) t->gave_up = why;
 }
 
+void trace_note_repeat(struct operation *op) {
+  struct trace *t = operation_trace(op);
+  if (!t || t->repeated) return;
+  t->repeated = true;
+  struct trace_step step = {"", "", "", .start_us = clock_mono_us(), .count = 1, .kind = WAITS_repeat};
+  trace_steps_add(&t->done, &step, t);
+}
+
 void trace_doubt_commit(struct operation *op) {
   struct trace *t = operation_trace(op);
   if (t) t->in_doubt = true;

@@ -31,8 +31,9 @@
   X(hold, true)            /* `shardlet hold` or a fail point; `detail` names the step or the fail point */            \
   X(stall, true)           /* an injected stall */                                                                     \
   X(delay, true)           /* an injected delay of the reply */                                                        \
-  X(cut, true)             /* the reply is ready, but `shardlet cut` has silenced the client's connection */           \
-  X(ddl, true)             /* another DDL command on `on` */                                                           \
+  X(cut, true)    /* `shardlet cut` has silenced the client's connection, and holds back the request or its reply */   \
+  X(repeat, true) /* no wait: a member has answered a retry with the stored reply */                                   \
+  X(ddl, true)    /* another DDL command on `on` */                                                                    \
   X(diskSpace, true)                                                                                                   \
   X(fsyncLock, true)                                                                                                   \
   X(idleShard, true) /* a change event is held until the idle shard `on` has logged something later */
@@ -80,7 +81,7 @@ struct trace {
   bool remarkable;         // a call has failed, or a wait had a remarkable kind
   bool may_have_written;   // it has proposed a write, or has made a call that is not known to be harmless
   bool uncommitted;        // a member has acknowledged its write before the commit, so a rollback can undo the write
-  bool repeated;           // it is a retry of a write that a member had already applied
+  bool repeated;           // see trace_note_repeat()
   bool in_doubt;           // see trace_doubt_commit()
   struct trace_clock {     // measures the time during which at least one scope of some kinds was open
     int64_t us, since_us;
@@ -130,6 +131,8 @@ struct trace *operation_trace(const struct operation *op);
 
 // Notes why a failed call is not repeated: "unsafe", "cursor", "attempts" or "time". `why` must be a literal. The first reason stays.
 void trace_give_up(struct operation *op, const char *why);
+// Notes that the request is a retry of a write that this member has already applied.
+void trace_note_repeat(struct operation *op);
 // Notes that the request's transaction may have committed, even if the reply is NoSuchTransaction.
 void trace_doubt_commit(struct operation *op);
 // Attaches a copy of `fields` to the finished call that `host` has refused with the stale version error `code`. If several

@@ -20,9 +20,8 @@ enum {
 
 // --- a process that stood still ---
 
-static void add_standstill(struct trace *t, int64_t from_us, int64_t to_us) {
-  struct trace_step step = {
-      "", "", "", .start_us = from_us, .us = to_us - from_us, .count = 1, .kind = WAITS_stoodStill};
+static void add_period(struct trace *t, enum wait_kind kind, int64_t from_us, int64_t to_us) {
+  struct trace_step step = {"", "", "", .start_us = from_us, .us = to_us - from_us, .count = 1, .kind = (uint8_t)kind};
   trace_steps_add(&t->done, &step, t);
 }
 
@@ -37,7 +36,7 @@ static int64_t check_ticker(struct loop *l) {
   int64_t now_us = clock_mono_us(), due_us = l->traces.tick_us + (int64_t)TICK_MS * 1000;
   if (!l->traces.tick_us || now_us - l->traces.tick_us <= STANDSTILL_US) return now_us;
   for (struct trace *t = l->traces.first; t; t = t->notices.next) {
-    add_standstill(t, BSON_MAX(due_us, t->start_us), now_us);
+    add_period(t, WAITS_stoodStill, BSON_MAX(due_us, t->start_us), now_us);
     for (struct wait_scope *s = t->open; s; s = s->next) {
       if (!s->call) continue;
       end_gap(s->call, l->traces.tick_us);
@@ -108,11 +107,12 @@ void trace_begin(struct trace *t, struct operation *op, struct connection *conn,
     l->traces.ask_until_us = now_us + TRACE_SLOW_US; // Without the ticker, a pause has left no mark.
     (void)operation_start(l, "requestTicker", run_ticker, NULL);
   }
-  if (!conn || now_us >= l->traces.ask_until_us) return;
-  int64_t unread_us = connection_silent_ms(conn) * 1000 - (now_us - operation_started_us(op));
+  bool was_cut = conn && connection_has_backlog(conn);
+  if (!conn || (!was_cut && now_us >= l->traces.ask_until_us)) return;
+  int64_t unread_us = connection_silent_ms(conn) * 1000 - (was_cut ? 0 : now_us - operation_started_us(op));
   if (unread_us < TRACE_SLOW_US) return;
   t->start_us -= unread_us;
-  add_standstill(t, t->start_us, now_us);
+  add_period(t, was_cut ? WAITS_cut : WAITS_stoodStill, t->start_us, now_us);
 }
 
 void trace_start_notices(struct trace *t, struct connection *conn, int32_t request_id) {

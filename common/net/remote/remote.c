@@ -280,10 +280,14 @@ static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_sc
   return reply_check(*reply, op->arena, err) || wait_name_timeout(op, err);
 }
 
-// A member that sends notices sends one before each error, so its other replies need no search for a write error.
+// Returns the code with which a call has failed, or 0.
 static int32_t error_of_call(const struct traced_call *call, bool ok, const bson_t *reply, const struct error *err) {
-  if (ok) return call->notice || !call->expects_messages ? reply_first_error(reply) : 0;
-  return err->code == ERR_CallbackCanceled ? 0 : err->code; // The caller no longer needed a canceled call.
+  // A member that sends notices sends one before each error, so its other replies need no search for a write error.
+  int32_t code = !ok ? err->code : call->notice || !call->expects_messages ? reply_first_error(reply) : 0;
+  // These errors are ordinary steps of successful commands, and a canceled call was no longer needed.
+  bool is_expected = code == ERR_IndexNotFound || code == ERR_NamespaceNotFound || code == ERR_NamespaceExists ||
+                     code == ERR_WouldChangeOwningShard || code == ERR_CallbackCanceled;
+  return is_expected ? 0 : code;
 }
 
 // Returns true for a search, for a transaction's commands before its commit, and for a write that has changed nothing.

@@ -84,12 +84,15 @@ bool connection_is_from_application(const struct connection *c) {
   return c->from_application && !c->control;
 }
 
+bool connection_has_backlog(const struct connection *c) {
+  return c->has_backlog;
+}
+
 int64_t connection_silent_ms(const struct connection *c) {
   struct tcp_info info;
   socklen_t size = sizeof info;
   uv_os_fd_t fd;
-  bool known = !c->has_backlog && !uv_fileno((const uv_handle_t *)&c->tcp, &fd) &&
-               !getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+  bool known = !uv_fileno((const uv_handle_t *)&c->tcp, &fd) && !getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
   return known ? info.tcpi_last_data_recv : 0;
 }
 

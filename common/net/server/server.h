@@ -68,8 +68,8 @@ void connection_close(struct connection *c); // an ordinary one: behind the runn
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body);
 // Sends a notice before the running request's reply (trace_notices.h). Drops it if it would have to wait. Does not yield.
 void connection_send_notice(struct connection *c, int32_t response_to, const bson_t *notice);
-// Returns how long ago the kernel received the connection's last bytes. Returns 0 if that is unknown, or if an injected
-// cut has held them back.
+bool connection_has_backlog(const struct connection *c); // Returns true if an injected cut has held back its request.
+// Returns how long ago the kernel received the connection's last bytes, or 0 if that is unknown.
 int64_t connection_silent_ms(const struct connection *c);
 bool connection_is_from_application(const struct connection *c); // Returns false for a daemon and for most tools.
 

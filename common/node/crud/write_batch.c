@@ -509,8 +509,7 @@ static const bson_t *find_answer(struct batch *b) {
   if (!answer) return NULL;
   if (session_moved_away(b->client, b->access, b->op->arena, id)) return nothing_done(b);
   if (has_changed_document(answer)) session_note_event(b->client, id);
-  struct trace *trace = operation_trace(b->op);
-  if (trace) trace->repeated = true;
+  trace_note_repeat(b->op);
   char text[16];
   const char *key;
   bson_uint32_to_string(b->n_retried++, &key, text, sizeof text);

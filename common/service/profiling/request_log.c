@@ -67,8 +67,8 @@ static void account_for(struct account *a, struct trace *t, int64_t now_us, cons
   a->us = now_us - t->start_us;
   a->code = code;
   // A fail point or a chaos fault that closes the connection leaves an empty reply.
-  a->client_left =
-      reply && r->conn && (bson_empty(reply) || !connection_alive(r->conn)) && !(r->message->flags & MSG_MORE_TO_COME);
+  a->client_left = r->conn && ((reply && bson_empty(reply)) || !connection_alive(r->conn)) &&
+                   !(r->message->flags & MSG_MORE_TO_COME);
   a->verdict = verdict_of(t, r, reply, code);
   trace_snapshot(t, now_us, &a->steps);
   a->cause = trace_cause(&a->steps, a->us);
@@ -112,10 +112,9 @@ static uint64_t story_of(const struct account *a) {
 static void append_result(const struct account *a, bson_t *to) {
   const char *gave_up = a->code == ERR_NoProgressMade ? "attempts" : a->trace->gave_up;
   int64_t affected = a->reply && a->verdict != VERDICT_NONE ? reply_affected_documents(a->reply) : -1;
-  if (!a->reply || a->client_left)
-    BSON_APPEND_BOOL(to, a->reply ? "clientLeft" : "running", true);
-  else
-    BSON_APPEND_INT32(to, "code", a->code);
+  if (!a->reply) BSON_APPEND_BOOL(to, "running", true);
+  if (a->client_left) BSON_APPEND_BOOL(to, "clientLeft", true);
+  if (a->reply && !a->client_left) BSON_APPEND_INT32(to, "code", a->code);
   if (a->verdict != VERDICT_NONE) BSON_APPEND_UTF8(to, "applied", verdict_name(a->verdict));
   if (affected >= 0) doc_append_num(to, "affected", affected);
   if (a->trace->repeated) BSON_APPEND_BOOL(to, "repeated", true);
@@ -178,7 +177,7 @@ void request_log_end(struct request *r, const bson_t *reply) {
   int64_t now_us = trace_end(t);
   int32_t code = reply_first_error(reply);
   bool slow = now_us - t->start_us >= TRACE_SLOW_US && !awaits_data(r);
-  bool troubled = code || slow || t->remarkable || t->repeated || asks_for_record(r);
+  bool troubled = code || slow || t->remarkable || asks_for_record(r);
   if (!t->notices.connection) {
     if (troubled) keep_record(t, now_us, reply, code);
   } else if (troubled || t->uncommitted) {

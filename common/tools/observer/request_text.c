@@ -25,7 +25,7 @@ static const struct wording {
     {"hold", "$b $hheld the request for $t at a hold or a fail point[ ($d)]."},
     {"stall", "$b $hheld the request for $t because of 'shardlet stall'."},
     {"delay", "$b $hheld the request for $t because of an injected delay."},
-    {"cut", "$b $hheld the reply for $t, because 'shardlet cut' had silenced the client's connection."},
+    {"cut", "$b $hheld the request or its reply for $t, because 'shardlet cut' had silenced the client's connection."},
     {"ddl", "$b $hwaited $t for a DDL operation[ on $o]."},
     {"diskSpace", "$b $hwaited $t for free disk space."},
     {"fsyncLock", "$b $hwaited $t for fsyncUnlock."},
@@ -125,7 +125,7 @@ static bool is_running(const struct story *x, const struct step *s) {
 static void tell_wait(struct story *x, struct step *s) {
   double ms = 0, until = 0;
   bool running = false;
-  if (s->told || is(s->kind, "reply") || is(s->kind, "newData")) return;
+  if (s->told || is(s->kind, "reply") || is(s->kind, "newData") || is(s->kind, "repeat")) return;
   for (const struct step *t = s; t < x->end; t++) {
     if (t->told || !is_like(s->doc, t)) continue;
     // The steps of parallel calls overlap. A merged step has no end, because its time is a sum.
@@ -296,7 +296,9 @@ static const char *meaning_of(const struct story *x, int32_t code) {
   switch (code) {
   case ERR_MaxTimeMSExpired: return ", which means that its time limit ran out";
   case ERR_WriteConcernFailed: return ", which means that too few members had confirmed the write";
-  case ERR_NoSuchTransaction: return is_in_doubt ? "" : ", which means that the transaction was aborted or lost";
+  case ERR_NoSuchTransaction:
+    return is_in_doubt ? "" : ", which means that the transaction had been aborted, or had ended with its primary";
+  case ERR_FailedToSatisfyReadPreference: return ", which means that no suitable member was found";
   case ERR_WriteConflict: return ", which means that it conflicted with another operation";
   case ERR_InterruptedDueToReplStateChange: return ", which means that the member's role changed";
   case ERR_NotWritablePrimary:
@@ -308,7 +310,10 @@ static const char *meaning_of(const struct story *x, int32_t code) {
 static void tell_result(struct story *x, int32_t code) {
   const char *time = time_text(x, x->ms);
   if (flag(x, "clientLeft"))
-    SAY(x, "The client's connection closed after %s, without a reply.", time);
+    SAY(x,
+        x->running ? "Its client has already closed the connection."
+                   : "The request ended after %s, but its connection had closed, so the client got no reply.",
+        time);
   else if (code && flag(x, "unacknowledged"))
     SAY(x, "The request failed with %s, but the client had asked for no acknowledgment.",
         doc_str(x->request, "error", ""));
@@ -326,12 +331,14 @@ static const char *verdict_text(const struct story *x, const char *applied, bool
     if (is(applied, "yes")) return "The transaction was committed.";
     if (is(applied, "acknowledged"))
       return "The transaction was committed, but its write concern required no majority.";
-    if (is(applied, "no")) return "The transaction was not applied, so it is safe to run it again.";
+    if (is(applied, "no")) return "The transaction was not applied, so it is safe to run the whole transaction again.";
     if (!is(applied, "unknown")) return NULL;
     return advises ? "The transaction may have been committed, so repeat only the commit and not the whole transaction."
                    : "The transaction may have been committed.";
   }
   if (is(applied, "yes") && doc_i64(x->request, "affected", 1) == 0) return "The write matched no document.";
+  if (is(applied, "yes") && (is(x->command, "aggregate") || is(x->command, "mapReduce")))
+    return "Its output was written, if it had any.";
   if (is(applied, "yes"))
     return flag(x, "repeated") ? "The write was applied once, because the member recognized it as a retry."
                                : "The write was applied.";
@@ -343,6 +350,8 @@ static const char *verdict_text(const struct story *x, const char *applied, bool
   if (is(applied, "no"))
     return advises ? "Nothing was written, so it is safe to repeat the write." : "Nothing was written.";
   if (is(applied, "unknown") && (x->running || !advises)) return "The write may have been applied.";
+  if (is(applied, "unknown") && flag(x, "multi"))
+    return "The write may have been applied to some or all documents, so check the data before you repeat it.";
   if (is(applied, "unknown"))
     return retryable ? "The write may have been applied. The driver's own retry is safe, but check the data before you "
                        "repeat the write yourself."
@@ -354,7 +363,7 @@ static const char *verdict_text(const struct story *x, const char *applied, bool
   if (*applied) return "The write takes effect only if its transaction commits.";
   if (!advises) return NULL;
   if (is(x->command, "getMore"))
-    return flag(x, "awaits") ? "It is safe to resume the cursor." : "It is safe to run the query again.";
+    return flag(x, "awaits") ? "It is safe to resume the cursor." : "It is safe to run the query again from its start.";
   if (is(x->command, "find") || is(x->command, "aggregate") || is(x->command, "count") || is(x->command, "distinct"))
     return "A read changes nothing, so it is safe to repeat.";
   return "The record does not show whether the command took effect.";

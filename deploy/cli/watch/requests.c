@@ -150,12 +150,12 @@ static void print_list(struct arena *a, const bson_t *list) {
           arena_printf(a, "%s has dropped the records of %s.", name, text_count(a, evicted, "older request")));
   }
   if (starts.n)
-    output_summary(
-        &out, NULL,
-        arena_printf(a, "A daemon has no records from before its last start: %s.", list_text(a, starts.bson)));
+    output_summary(&out, NULL,
+                   arena_printf(a, "The records begin at each daemon's last start: %s.", list_text(a, starts.bson)));
   output_summary(
       &out, NULL,
-      "The list omits a driver's own wait for a server, and fast requests without the comment \"shardlet\".");
+      "The list omits the time that a driver spends looking for a server. To see a fast and successful request, give "
+      "it the option comment: \"shardlet\".");
 }
 
 struct command {
@@ -201,7 +201,10 @@ int command_requests(const char *name, struct command_line *line) {
 // change stream.
 static bool deserves_line(const bson_t *request) {
   bson_t step;
-  if (error_is_of_cluster((int32_t)doc_i64(request, "code", 0))) return true;
+  int32_t code = (int32_t)doc_i64(request, "code", 0);
+  // A driver also aborts a transaction that its own error has already ended.
+  bool is_cleanup = code == ERR_NoSuchTransaction && !strcmp(doc_str(request, "command", ""), "abortTransaction");
+  if (error_is_of_cluster(code) && !is_cleanup) return true;
   for (struct array_reader r = array_at(request, "steps"); !is_running(request) && array_next_doc(&r, &step);)
     if (error_is_retriable((int32_t)doc_i64(&step, "error", 0))) return true;
   if (doc_bool(request, "awaits", false) &&

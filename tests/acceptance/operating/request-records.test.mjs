@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Long } from 'mongodb';
 import { longOnly, quickToo } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { fails, has, logged, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
-import { Connection, administer, encode } from '../../support/wire.mjs';
+import { Connection, administer, encode, send } from '../../support/wire.mjs';
 
 const EXHAUST_ALLOWED = 1 << 16, SECRET = 'hunter2';
 
@@ -95,6 +96,28 @@ test('a record claims no reply that a fault has kept from the client', quickToo(
   assert.equal((await shardlet('join', 'mongos', '--from', 'app:shop')).code, 0);
   await waiting;
   has(await ended('silenced'), { code: 0, applied: 'yes' });
+
+  assert.equal((await shardlet('cut', 'mongos', '--from', 'app:shop')).code, 0);
+  const late = update('sent during the cut');
+  await sleep(500);
+  assert.equal((await shardlet('join', 'mongos', '--from', 'app:shop')).code, 0);
+  await late;
+  has((await ended('sent during the cut')).steps[0], { for: 'cut', start: 0 });
+});
+
+test('a recognized retry has a step, and an expected error of a call is no failure', async t => {
+  const { client, router, shard, ended } = await start(t, { shards: 2 }), admin = client.db('admin');
+  const insert = { insert: 'orders', documents: [{ _id: 1 }], lsid: client.startSession().id, txnNumber: Long.ONE, $db: 'shop' };
+  for (const comment of ['first', 'again']) assert.equal((await send(router.host, { ...insert, comment })).n, 1);
+  const again = await ended('again');
+  assert.ok(again.repeated && again.steps.some(step => step.for === 'repeat'), JSON.stringify(again));
+
+  await admin.command({ enableSharding: 'keys', primaryShard: shard.set });
+  await admin.command({ shardCollection: 'keys.c', key: { k: 1 } });
+  await admin.command({ moveRange: 'keys.c', min: { k: 0 }, toShard: 'sh2' });
+  await client.db('keys').collection('c').insertOne({ k: -1 });
+  await client.db('keys').collection('c').updateOne({ k: -1 }, { $set: { k: 1 } }, { comment: 'shardlet moved' });
+  assert.deepEqual((await ended('shardlet moved')).steps.filter(step => step.error === 283), []);
 });
 
 test('a router reports a silent member, but blames nobody for its own pause', async t => {

@@ -23,9 +23,9 @@ const waits = {
   session: ['busy session', '{by} waited for another command of the session'], work: ['internal work', '{by} waited for internal work'],
   criticalSection: ['critical section', '{on} was in a critical section'], prepared: ['prepared transaction', '{by} waited for a prepared transaction'],
   hold: ['hold', '{by} waited at a hold'], stall: ['stall', '{by} was stalled'], delay: ['injected delay', '{by} waited for an injected delay'],
-  cut: ['client cut', '{by} was cut from the client'], handover: ['handover', '{by} was in a change of primaries'],
+  cut: ['client cut', '{by} was cut from the client'], handover: ['handover', '{by} was in a change of primaries'], repeat: ['recognized as a retry', ''],
   ddl: ['DDL operation', '{by} waited for a DDL operation'], diskSpace: ['disk space', '{by} waited for disk space'], fsyncLock: ['fsyncLock', '{by} waited for fsyncUnlock'],
-  idleShard: ['idle shard', '{by} waited for an idle shard'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} was slow to reply'],
+  idleShard: ['held event', '{by} waited for a later time from {on}'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} was slow to reply'],
 };
 /** @type {Record<string, string>} */
 const presentTense = { waited: 'waits', sent: 'sends', found: 'finds', was: 'is' };
@@ -71,8 +71,8 @@ export function originOf(r, { failover, migrated, set: plainSet }) {
   if (r.code) return { title: 'Failed without a long wait' };
   if (r.repeated) return { title: 'A retry of a write that was already applied' };
   if (isOnlyMarked(r)) return { title: 'Requested by a comment' };
-  const slowest = r.steps.find(s => s.for === 'reply' && !s.count && 2 * s.ms > r.ms);
-  return { title: slowest && !r.running && !r.awaits ? `${slowest.on} was slow to reply` : r.running ? 'Still running' : r.clientLeft ? 'The client left' : 'Slow, without one main wait' };
+  const slowest = r.steps.filter(s => s.for === 'reply' && !s.count && 2 * s.ms > r.ms && s.ms >= 100).sort((a, b) => b.ms - a.ms)[0];
+  return { title: slowest && !r.running && !r.awaits ? `${slowest.on} was slow to reply` : r.running ? 'Still running' : r.clientLeft ? 'The client left' : r.ms < 100 ? 'A short wait or a retry' : 'Slow, without one main wait' };
 }
 
 /** Returns the stories under their causes, with the present first. @param {RequestRecord[]} requests @param {(r: RequestRecord) => Origin} explain @returns {Group[]} */

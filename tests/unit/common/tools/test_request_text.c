@@ -30,7 +30,8 @@ static const struct {
      "The request is still waiting. sh1-1 has sent nothing for 14.0 s."},
     {FAILED(133, "FailedToSatisfyReadPreference") "'ms':15000,'applied':'no','retryable':true",
      OWN("primary", "sh1", 0, 15000, ""),
-     "The router found no primary in sh1 for 15.0 s. The client got FailedToSatisfyReadPreference. This attempt wrote "
+     "The router found no primary in sh1 for 15.0 s. The client got FailedToSatisfyReadPreference, which means that no "
+     "suitable member was found. This attempt wrote "
      "nothing, so it is safe to repeat unless an earlier attempt was applied."},
     // The refresh has a call of its own, which is no retry.
     {"'ms':2310,'applied':'yes'",
@@ -52,12 +53,12 @@ static const struct {
     {FAILED(251, "NoSuchTransaction") "'ms':3,'command':'commitTransaction','transaction':true,'applied':'no'",
      CALL("sh1-2", "sh1", 0, 3, ERROR(251, "NoSuchTransaction")),
      "sh1-2 answered the commit with NoSuchTransaction. The client got that error, which means that the transaction "
-     "was "
-     "aborted or lost. The transaction was not applied, so it is safe to run it again."},
+     "had been aborted, or had ended with its primary. The transaction was not applied, so it is safe to run the whole "
+     "transaction again."},
     {FAILED(6, "HostUnreachable") "'ms':1,'command':'getMore','gaveUp':'cursor'", CALL("sh1-1", "sh1", 0, 1, LOST),
      "The connection to sh1-1 closed. A cursor cannot move to another member. The client got HostUnreachable. It is "
      "safe "
-     "to run the query again."},
+     "to run the query again from its start."},
     // The second call aborts the transaction.
     {FAILED(6, "HostUnreachable") "'ms':9,'transaction':true,'applied':'ifCommitted'",
      CALL("sh1-1", "sh1", 0, 2, LOST) "," CALL("sh1-2", "sh1", 2, 7, ""),
@@ -74,7 +75,8 @@ static const struct {
     {FAILED(11000, "DuplicateKey") "'ms':1,'transaction':true,'applied':'ifCommitted'", "",
      "The client got DuplicateKey. A transaction changes nothing until it commits."},
     {"'ms':900,'applied':'yes'", INNER("primary", 400, "") "," OWN("cut", "", 400, 500, ""),
-     "sh1-1 held the request for 400 ms during a change of primaries. The router held the reply for 500 ms, because "
+     "sh1-1 held the request for 400 ms during a change of primaries. The router held the request or its reply for 500 "
+     "ms, because "
      "'shardlet cut' had silenced the client's connection. The request succeeded after 900 ms. The write was applied."},
     // A call to the config servers is no retry.
     {"'ms':9,'command':'find'",
@@ -93,9 +95,8 @@ static const struct {
      "write was applied."},
     {"'clientLeft':true,'ms':3000,'applied':'no'",
      CALL("sh1-1", "sh1", 0, 3000, "") "," INNER("lock", 3000, "'detail':'an open transaction',"),
-     "sh1-1 waited 3.0 s for a lock that an open transaction holds. The client's connection closed after 3.0 s, "
-     "without a "
-     "reply. Nothing was written, so it is safe to repeat the write."},
+     "sh1-1 waited 3.0 s for a lock that an open transaction holds. The request ended after 3.0 s, but its connection "
+     "had closed, so the client got no reply. Nothing was written, so it is safe to repeat the write."},
     {FAILED(11000, "DuplicateKey") "'ms':1,'applied':'no'", CALL("sh1-1", "sh1", 0, 1, ""),
      "The client got DuplicateKey. Nothing was written."},
     // Two parallel calls meet the same silence.
