@@ -67,8 +67,10 @@ static void add_daemon_notes(struct arena *a, const struct picture *p, struct bs
   }
 }
 
-static void add_set_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
+static void add_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
   for (size_t i = 0; i < p->n; i++) {
+    const char *route = p->daemons[i]->is_router ? router_route_text(a, p, p->daemons[i]) : NULL;
+    if (route) bson_array_add_str(notes, arena_printf(a, "%s.", route));
     if (!picture_starts_set(p, i)) continue;
     const char *outage = set_outage_text(a, p, p->daemons[i]->set);
     if (outage) bson_array_add_str(notes, outage);
@@ -83,7 +85,7 @@ static void publish_verdict(struct observer *o) {
   if (p->observer && picture_is_blind(p)) {
     bson_array_add_str(&notes, arena_printf(a, BLIND_FORMAT, p->observer->name));
   } else {
-    add_set_notes(a, p, &notes);
+    add_notes(a, p, &notes);
     add_daemon_notes(a, p, &daemons);
   }
   bson_t *fields = arena_bson(a);
@@ -107,5 +109,5 @@ void observer_tell(struct observer *o, const char *type, const bson_t *fields, s
     if (picture_starts_set(p, i) && (!only || !strcmp(only, set) || picture_may_miss_sets(p, set)))
       publish_health(o, set);
   }
-  publish_verdict(o);
+  if (picture_is_complete(p)) publish_verdict(o);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/tools/control/link_report.h"
 
 struct set_verdict set_judge(struct arena *a, const struct picture *p, const char *set) {
   return health_judge(picture_roster(a, p, set), set);
@@ -194,4 +195,24 @@ const char *set_outage_text(struct arena *a, const struct picture *p, const char
   if (!set_is_out_of_sight(p, set)) return set_verdict_text(a, &v, set);
   if (!p->observer) return arena_printf(a, "No member of %s can be reached.", set);
   return arena_printf(a, "There is no primary in %s that %s can reach.", set_text(set), p->observer->name);
+}
+
+// --- routers ---
+
+bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set) {
+  const struct daemon_state *primary = picture_primary(p, set);
+  if (!router || !primary) return false;
+  if (daemons_are_cut(router, primary)) return true;
+  if (router == p->observer) return primary->peers_see != NULL;
+  return !failure_text(router->state) && link_report_lists(router->faults, "unreached", primary->id);
+}
+
+const char *router_route_text(struct arena *a, const struct picture *p, const struct daemon_state *router) {
+  struct bson_array sets = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < p->n; i++)
+    if (picture_starts_set(p, i) && router_misses(p, router, p->daemons[i]->set))
+      bson_array_add_str(&sets, set_text(p->daemons[i]->set));
+  if (!sets.n) return NULL;
+  return arena_printf(a, "%s cannot reach the %s of %s", router->name, sets.n > 1 ? "primaries" : "primary",
+                      list_text(a, sets.bson));
 }

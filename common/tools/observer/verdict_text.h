@@ -39,4 +39,10 @@ const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, cons
 // Works like set_verdict_text(), but allows for members that only the observer cannot reach.
 const char *set_outage_text(struct arena *a, const struct picture *p, const char *set);
 
+// Returns true if the set has a primary that the router cannot reach, although the router is on the network.
+// `router` may be NULL.
+bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set);
+// Returns a clause that names those sets, or NULL if there are none.
+const char *router_route_text(struct arena *a, const struct picture *p, const struct daemon_state *router);
+
 #endif

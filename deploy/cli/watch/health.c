@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
-#include "common/tools/control/link_report.h"
 #include "common/workload/watch_database.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/output.h"
@@ -22,14 +21,6 @@ const char *writer_cut_text(struct arena *a, const struct daemon_state *d) {
 }
 
 // --- routers ---
-
-bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set) {
-  const struct daemon_state *primary = picture_primary(p, set);
-  if (!router || !primary) return false;
-  if (daemons_are_cut(router, primary)) return true;
-  if (router == p->observer) return primary->peers_see != NULL;
-  return !failure_text(router->state) && link_report_lists(router->faults, "unreached", primary->id);
-}
 
 static bool serves_clients(const struct picture *p, const struct daemon_state *router) {
   bson_t cut;
@@ -74,13 +65,8 @@ const char *router_fault_text(struct arena *a, const struct picture *p, const st
   const char *name = router->name;
   if (router == p->observer && picture_is_blind(p)) return arena_printf(a, "%s reaches no other daemon", name);
   if (!strcmp(router->state, "cut off")) return arena_printf(a, "%s is cut off the network", name);
-  struct bson_array sets = {.bson = arena_bson(a)};
-  for (size_t i = 0; i < p->n; i++)
-    if (picture_starts_set(p, i) && router_misses(p, router, p->daemons[i]->set))
-      bson_array_add_str(&sets, set_text(p->daemons[i]->set));
-  if (!sets.n) return writer_cut_text(a, router);
-  return arena_printf(a, "%s cannot reach the %s of %s", name, sets.n > 1 ? "primaries" : "primary",
-                      list_text(a, sets.bson));
+  const char *route = router_route_text(a, p, router);
+  return route ? route : writer_cut_text(a, router);
 }
 
 const char *observer_fault_text(struct arena *a, const struct picture *p) {

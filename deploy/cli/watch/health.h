@@ -8,8 +8,6 @@
 const char *writer_cut_text(struct arena *a, const struct daemon_state *d);
 
 // The following functions accept the NULL observer of a plain set.
-// Returns true if the set has a primary that the router cannot reach, although the router is on the network.
-bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set);
 // Returns true if the observing router can write to the set.
 bool set_is_usable(const struct picture *p, const char *set);
 // Returns the number of replica sets that the router may be unable to reach, or SIZE_MAX if it serves no client.

@@ -24,7 +24,8 @@ struct cluster_members {
   bson_t *shards;         // {NAME: connection string}
   int64_t reconnected_ms; // the first reply since the router reached nobody, or 0
   int64_t recheck_ms;     // the time after that reply from which a failed probe counts, or 0
-  struct last_event hold, observer;
+  struct last_event hold;
+  struct told_event observer;
 };
 
 // --- conclusions from all members ---
@@ -44,7 +45,6 @@ static void choose_catalog_host(const struct member_list *l, struct view_survey 
 
 // After a reconnection, the state lasts until each failure from the time of the disconnection has been checked again.
 static void tell_observer(struct cluster_members *l, struct view *v) {
-  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct view_survey *s = v->survey;
   bool any_reply = s->routers_replying > 0;
   int64_t oldest_failure_ms = s->routers_failing || !s->routers_probed_ms ? s->routers_probed_ms : INT64_MAX;
@@ -62,9 +62,10 @@ static void tell_observer(struct cluster_members *l, struct view *v) {
     l->recheck_ms = loop_now_ms(v->rt->loop);
   s->reaches_nobody =
       !any_reply || (s->reaches_nobody && oldest_failure_ms < (l->recheck_ms ? l->recheck_ms : INT64_MAX));
-  buf_printf(&text, ",\"reachesNobody\":%s", s->reaches_nobody ? "true" : "false");
-  if (realistic_failures) buf_printf(&text, ",\"realistic\":true");
-  view_tell_state(v, "observer", &text, &l->observer);
+  bson_t *fields = BCON_NEW("reachesNobody", BCON_BOOL(s->reaches_nobody));
+  if (realistic_failures) BSON_APPEND_BOOL(fields, "realistic", true);
+  observer_tell(&s->observer, "observer", fields, &l->observer);
+  bson_destroy(fields);
 }
 
 static void tell_hold(struct arena *a, struct cluster_members *l, struct view *v) {
@@ -137,5 +138,4 @@ void watch_members(struct operation *op, struct view *v) {
   v->survey->config_probed = v->survey->reaches_nobody = false;
   bson_destroy(l.shards);
   buf_free(&l.hold.fields);
-  buf_free(&l.observer.fields);
 }

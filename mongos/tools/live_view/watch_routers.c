@@ -221,23 +221,22 @@ static void add_state(struct buf *to, struct arena *a, const char *name, const c
   buf_add_byte(to, '}');
 }
 
-static void tell_states(struct operation *op, const struct peers *peers, struct last_event *last) {
+static void tell_states(struct operation *op, const struct peers *peers, struct told_event *last) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   const struct router *rt = peers->view->rt;
   bson_t *own = arena_bson(op->arena);
   struct error ignored;
   (void)dispatch_local(rt->dispatcher, op, "admin", probe_command(op->arena, "_shardletFaults"), own, &ignored);
-  buf_printf(&text, ",\"routers\":[");
+  buf_printf(&text, "{\"routers\":[");
   add_state(&text, op->arena, rt->host_port, role_of(own), own, 0);
   for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
     if (p->retired) continue;
     buf_add_byte(&text, ',');
     add_state(&text, op->arena, p->name, p->role, p->faults, p->replies ? 0 : p->failed_wall_ms);
   }
-  buf_printf(&text, "]");
-  view_tell_state(peers->view, "router_states", &text, last);
-  bson_t *event = bson_new_from_json((const uint8_t *)arena_printf(op->arena, "{%s}", buf_str(&text) + 1), -1, NULL);
-  if (event) picture_apply(peers->view->survey->observer.picture, "router_states", event);
+  buf_printf(&text, "]}");
+  bson_t *event = bson_new_from_json((const uint8_t *)buf_str(&text), -1, NULL);
+  if (event) observer_tell(&peers->view->survey->observer, "router_states", event, last);
   bson_destroy(event);
 }
 
@@ -266,7 +265,7 @@ static void tell_versions(const struct peers *peers) {
 
 void watch_routers(struct operation *op, struct view *v) {
   struct peers peers = {.view = v};
-  struct last_event states = {0};
+  struct told_event states = {0};
   add_declared_peers(op, &peers);
   while (!v->survey->config_probed && view_pause(op, v, PROBE_POLL_MS)) continue;
   do {
@@ -283,5 +282,4 @@ void watch_routers(struct operation *op, struct view *v) {
   }
   v->survey->routers_probed_ms = 0;
   v->survey->routers_replying = 0;
-  buf_free(&states.fields);
 }

@@ -164,6 +164,11 @@ export const steps = {
   'a majority read returns the earlier value while the secondaries lag': async () => {
     await start({ rollbacks: true });
     await openView('sh1');
+    const { name } = (await cluster.status()).find(m => m.set === 'sh1' && m.state === 'secondary');
+    await cluster.pause(name);
+    await says('#verdict', `A request that has reached ${name} waits`);
+    await cluster.continue(name);
+    await says('#verdict', 'Every replica set has a primary');
     await demonstrate('Lag the secondaries');
     await says('#what', 'Majority reads were');
     await says('#lessons', 'A majority read does not');
