@@ -24,7 +24,7 @@ import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
 import { verdictBar } from './verdict.js';
-import { count, daemonsOf, duration, many, membersOf, primaryOf, rangeText, setViewUrl, shell, size, threeMembers } from './words.js';
+import { count, daemonsOf, duration, many, membersOf, primaryOf, rangeText, setViewUrl, shardsOf, shell, size, threeMembers } from './words.js';
 /** @import { Run } from './runs.js' */
 /** @import { Scene } from './headline.js' */
 /** @import { Lesson } from './lessons.js' */
@@ -118,10 +118,9 @@ function onEvent(e) {
   progress.add(e);
   if (e.type === 'demo' && e.state !== 'begins') leadsToSet = false;
   // A set of one member has no election, and the map shows its outage best.
-  if (e.type === 'progress' && e.set && leadsToSet) {
+  if (e.type === 'progress' && e.set && leadsToSet && membersOf(history.moment(Infinity), e.set).length > 1) {
     leadsToSet = false;
-    if (membersOf(history.moment(Infinity), e.set).length > 1) location.assign(setViewUrl(e.set));
-    else notice(`${e.set} has only one member, so no other member can take over. ${threeMembers}`);
+    location.assign(setViewUrl(e.set));
   }
   feedVerdict(e);
   if (e.type === 'lookup') lookups[e.what] = e;
@@ -404,7 +403,7 @@ function unfold(open) {
   document.body.classList.toggle('unfolded', open);
 }
 /** @param {string} name */
-function startDemo(name) {
+async function startDemo(name) {
   goLive();
   beginAction();
   clearPanel(Date.now() + time.offset);
@@ -413,7 +412,9 @@ function startDemo(name) {
   leadsToSet = isSetDemo(name) && !advice;
   if (advice && name === 'secondary') void order({ do: 'demo', name: 'sample' }); // the advice reads this collection
   if (advice) return notice(advice);
-  return act({ do: 'demo', name });
+  const failure = await order({ do: 'demo', name }), moment = history.moment(Infinity), shards = shardsOf(moment);
+  const lacksElection = ['kill', 'pause'].includes(name) && shards.length > 0 && shards.every(set => membersOf(moment, set).length === 1);
+  return notice(failure ?? (lacksElection ? `Each shard has only one member, so no other member can take over. ${threeMembers}` : null));
 }
 /** @param {string} action @param {Daemon} d @param {boolean} [timed] true if the fault belongs to a demonstration, and must end by itself */
 async function actOn(action, d, timed = false) {

@@ -145,7 +145,7 @@ function comebackOf({ recording, facts, old, next, until }) {
 function ranOn({ recording, facts, old, next, fault, lives }) {
   if (!old) return false;
   const noticed = facts.find(isSuspicion)?.t ?? fault;
-  const signs = [...[...facts, ...recording.readings].filter(f => f.host === old.host && f.term === old.term && f.t > fault + onsetMs / 2 && (f.t < noticed || f.reason === 'no_majority')),
+  const signs = [...[...facts, ...recording.readings].filter(f => f.host === old.host && f.term === old.term && f.t > fault + onsetMs / 2 && (f.t < noticed || (f.reason === 'no_majority' && !recording.runs.get(f.run)?.suspended))),
     ...recording.sightings.filter(s => s.host === old.host && s.role.endsWith('cut off') && s.t > fault && s.t < fault + 3 * onsetMs),
     ...recording.requests.filter(r => r.member === old.host && !r.error && r.t > fault && r.t < (next?.t ?? Infinity))];
   return signs.some(({ t }) => !lives.get(old.host)?.absences.some(a => a.to > fault && a.from < t));

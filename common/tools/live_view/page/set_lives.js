@@ -88,7 +88,7 @@ function absencesBetween(recording, host, from, to, restarts) {
       const deadAt = Math.min(restarts && back === to ? to : Infinity, ...failures.filter(s => s.role === 'unreachable' && s.t > lastSign && s.t < back).map(s => s.t));
       const isDead = deadAt < soon + 1 || (recording.runs.get(f.run)?.seenAt ?? -Infinity) > deadAt - 1000;
       if (lastSign > -Infinity && !absences.some(a => a.to > noticed)) absences.push({ from: lastSign, to: noticed, kind: 'unknown', word: 'unknown' });
-      absences.push({ from: noticed, to: back, kind: 'exited', word: has('launcher killed', lastSign, soon) ? 'killed' : isDead ? 'exited' : 'exited or cut off' });
+      absences.push({ from: noticed, to: back, kind: 'exited', word: has('launcher killed', lastSign, Math.min(soon, f.t + sameFailureMs / 2)) ? 'killed' : isDead ? 'exited' : 'exited or cut off' });
     } else {
       const word = has('launcher paused', lastSign, Math.min(soon, lastSign + sameFailureMs)) ? 'paused' : 'silent';
       absences.push({ from: lastSign, to: back, kind: 'silent', word, suspected: !failures.some(s => s.t > lastSign && s.t < soon) });

@@ -69,7 +69,9 @@ function witnessedOnset(interval, old, witnesses) {
 function unwitnessedOnset({ recording, lives, facts, next }, old, since) {
   const life = lives.get(old.host), served = [...facts, ...recording.readings].filter(s => s.host === old.host && s.term === old.term && s.role === 'primary');
   const alive = Math.max(since, ...served.map(s => s.t)), restart = facts.find(f => f.kind === 'started' && f.host === old.host && f.t > alive);
-  const sign = facts.find(f => f.t > alive && (f.term > old.term || f.kind === 'vote_requested')), end = restart?.t ?? sign?.t ?? next?.t ?? Infinity;
+  // Only a higher term shows that the reign is over. Its election began with a timeout just before.
+  const higher = facts.find(f => f.t > alive && f.term > old.term), began = higher && facts.findLast(f => f.kind === 'timeout' && f.t > Math.max(alive, higher.t - heartbeatMs) && f.t < higher.t);
+  const end = restart?.t ?? (began ?? higher ?? next)?.t ?? Infinity;
   const failure = life?.absences.filter(a => a.kind !== 'unknown' && a.kind !== 'stalled' && !a.suspected && a.from >= alive && a.from < end && a.to >= Math.min(end, Number.MAX_VALUE)).sort((a, b) => a.from - b.from)[0];
   const fault = failure?.from ?? (end < Infinity ? end : facts.at(-1)?.t ?? alive);
   // Without the winner's record, the election may have preceded the restart.

@@ -9,8 +9,8 @@
  *   A record of a member or a router. `skew` bounds the error of `t` against the times of other processes.
  * @typedef {Record<string, any> & {t: number, host: string, run: string}} Reading The indexes and terms of a member at a fetch.
  * @typedef {{offset: number, error: number}} Clock Converts a process's monotonic time.
- * @typedef {{host: string, router: boolean, clock: Clock, seenAt: number, records: Map<number, Record<string, any>>}} Run
- *   One process. `seenAt` is its last sign of life.
+ * @typedef {{host: string, router: boolean, clock: Clock, seenAt: number, suspended?: boolean, records: Map<number, Record<string, any>>}} Run
+ *   One process. `seenAt` is its last sign of life. If it was `suspended`, it has stood still without noticing.
  * @typedef {{t: number, host: string, role: string}} Sighting A role that a probe has found, or a state that the launcher has reported.
  * @typedef {{t: number, ms: number} & Record<string, any>} ClientRequest
  */
@@ -112,7 +112,7 @@ export class Recording {
     this.runs.set(e.run, run);
     this.names.set(host, e.name);
     // A better offset also corrects the earlier records. One that contradicts them shows that the machine was suspended.
-    if (Math.abs(clock.offset - run.clock.offset) > clock.error + run.clock.error + 1) run.clock = clock;
+    if (Math.abs(clock.offset - run.clock.offset) > clock.error + run.clock.error + 1) Object.assign(run, { clock, suspended: true });
     else if (clock.error < run.clock.error) Object.assign(run.clock, clock);
     run.seenAt = Math.max(run.seenAt, e.time - origin);
     for (const record of records) if (!run.records.has(record.n)) run.records.set(record.n, { ...record, clock: run.clock });

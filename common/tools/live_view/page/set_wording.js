@@ -107,7 +107,7 @@ export class Wording {
     const { recording, config, lives, old, fault, voters } = this.e;
     const hasNotVoted = (/** @type {string} */ host) => (recording.isAway(host)
       ? lives.get(host)?.absences.some(a => ['killed', 'exited', 'paused'].includes(a.word) && a.from <= fault + (host === old?.host ? 1000 : 0) && a.to === Infinity)
-      : recording.probes.has(host) && recording.latest.get(host)?.term === old?.term);
+      : recording.probes.get(host)?.term === old?.term && recording.latest.get(host)?.term === old?.term);
     return voters - config.filter(m => m.votes && hasNotVoted(m.host)).length < majorityOf(voters);
   }
 
@@ -207,8 +207,8 @@ export class Wording {
 
   /** Explains the first refusal of each kind. @param {number} from @param {number} to */
   refusals(from, to) {
-    // Without the winner's record, an answer in its term may have come after the election.
-    const texts = new Map(), { next } = this.e, isInTime = (/** @type {Reply} */ r) => !next || (r.t <= next.t && (!!next.won || r.answer?.term < next.term));
+    // Without the winner's record, any answer may have come after the election.
+    const texts = new Map(), { next } = this.e, isInTime = (/** @type {Reply} */ r) => !next || (!!next.won && r.t <= next.t);
     for (const round of this.e.rounds.filter(r => r.t >= from && r.t < to)) {
       for (const { peer, answer } of refusalsOf(round).filter(isInTime)) {
         const reason = refusalReasons[answer?.reason]?.(this.name(round.host));

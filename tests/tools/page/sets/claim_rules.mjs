@@ -76,7 +76,8 @@ const faults = [
 /** A duration counts from the story's time, so the old primary must not have been followed by the winner's voters after it. */
 function tookOver(f, name, span, mustServe) {
   if (!f.chooseWinner(name) || (mustServe && f.served?.term !== f.won.term)) return false;
-  const followed = f.truth.find({ peer: f.old.name, term: f.term, name }).some(r => r.at - r.silenceMs > f.at + NEAR_MS && ![name, f.old.name].some(member => f.isAway(member, r.at - r.silenceMs)));
+  const followed = f.truth.find({ peer: f.old.name, term: f.term, name }).some(r => r.at - r.silenceMs > f.at + NEAR_MS && !f.near({ kind: 'stepped_down', oldTerm: f.term }).length
+    && ![name, f.old.name].some(member => f.isAway(member, r.at - r.silenceMs)));
   return !span || (!followed && [f.won, f.served].some(r => r && lasted(span, r.at - f.at)));
 }
 const outcomes = [
@@ -151,7 +152,7 @@ const pageRules = compile([
   [`${NAME} is the primary again`, (f, name) => isOld(f, name) && isWinner(f, name)],
   [`${NAME} does not respond`, (f, name) => f.isAway(name, f.now)],
   [`${NAME} has exited`, (f, name) => f.truth.was(name, ['down'], f.now - NEAR_MS, f.now)],
-  [`${NAME} shuts down`, (f, name) => f.during({ name }).some(r => r.kind === 'stopping' || r.reason === 'shutdown')],
+  [`${NAME} shuts down`, (f, name) => f.truth.find({ name }, f.old.at).some(r => r.kind === 'stopping' || r.reason === 'shutdown')],
   [`No record shows (?:a return of ${NAME}|its return) in term ${N}`, (f, name, term) => f.won.term === numberOf(term)],
   [`${NAME} (?:returns as a secondary|follows ${NAME})`, (f, name) => isOld(f, name) && f.afterwards({ kind: 'following' }).some(r => !f.truth.find({ name, kind: 'stopping' }, f.at - NEAR_MS, r.at).some(s => !f.truth.was(name, ['down'], s.at, r.at) && s.at < f.won.at))],
   [`${NAME} runs again and steps down`, (f, name) => f.truth.find({ name, kind: 'stood_still', role: 'primary', term: f.term }, f.at).length && f.truth.find({ name, kind: 'stepped_down', oldTerm: f.term }).length],

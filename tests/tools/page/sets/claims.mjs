@@ -42,7 +42,7 @@ for (const file of files) {
       for (const [what, plant] of Object.entries(plants)) {
         const wrong = name === 'with a launcher' && plant(story, textOf(story));
         if (wrong) planted.add(what);
-        if (wrong && !falsePageClaims(truth, now, wrong.story, wrong.text, { claims: 0 }).length) report(story.id, [`the check has missed ${what}`]);
+        if (wrong && !falsePageClaims(truth, now + 1000, wrong.story, wrong.text, { claims: 0 }).length) report(story.id, [`the check has missed ${what}`]);
       }
     }
     for (const story of /with a|late by 0.4|from 1/.test(name) ? watchStoriesIn(events, truth) : []) {

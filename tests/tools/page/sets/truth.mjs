@@ -45,7 +45,7 @@ function failureEvents(truth, withLauncher) {
 
 /** A suspended machine's clock stops, so no observer can date the records that it fetches afterwards. This function fetches them in time. */
 function fetchedBeforeSuspension(e, truth) {
-  const own = truth.changes.filter(c => c.name === e.name && c.at < e.at), batches = new Map();
+  const own = truth.changes.filter(c => c.name === e.name && c.at < e.at + 1), batches = new Map();
   const stops = own.flatMap((c, i) => (c.what === 'suspended' && own[i + 1]?.what === 'resumed' ? [{ from: c.at, to: own[i + 1].at }] : [])).reverse();
   for (const record of e.records) {
     const lost = stops.reduce((ms, { from, to }) => (record.time - ms < to ? ms + to - from : ms), 0);
