@@ -145,7 +145,7 @@ function comebackOf({ recording, facts, old, next, until }) {
 function ranOn({ recording, facts, old, next, fault, lives }) {
   if (!old) return false;
   const noticed = facts.find(isSuspicion)?.t ?? fault;
-  const signs = [...[...facts, ...recording.readings].filter(f => f.host === old.host && f.term === old.term && f.t > fault + onsetMs / 2 && (f.t < noticed || (f.reason === 'no_majority' && !recording.runs.get(f.run)?.suspended))),
+  const signs = [...[...facts, ...recording.readings].filter(f => f.host === old.host && f.term === old.term && f.t > fault + onsetMs / 2 && (f.t < noticed || f.reason === 'no_majority') && !recording.runs.get(f.run)?.suspended),
     ...recording.sightings.filter(s => s.host === old.host && s.role.endsWith('cut off') && s.t > fault && s.t < fault + 3 * onsetMs),
     ...recording.requests.filter(r => r.member === old.host && !r.error && r.t > fault && r.t < (next?.t ?? Infinity))];
   return signs.some(({ t }) => !lives.get(old.host)?.absences.some(a => a.to > fault && a.from < t));
@@ -177,7 +177,7 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
   e.asked = electionStart(e);
   // A later failure of the old primary is not the cause of this outage.
   const absences = old ? lives.get(old.host)?.absences.filter(a => a.kind !== 'unknown' && a.to > fault && a.from < Math.min(e.asked, end, fault + onsetMs) + 1e-3) : [];
-  const isFitting = (/** @type {Absence} */ a) => (e.cause === 'exit' ? a.kind === 'exited' || a.word === 'unreachable' : e.cause !== 'silence' ? !a.suspected : (a.kind !== 'exited' && (a.kind !== 'stalled' || a.to > fault + onsetMs / 2)));
+  const isFitting = (/** @type {Absence} */ a) => (e.cause === 'exit' ? a.kind === 'exited' || a.word === 'unreachable' : e.cause !== 'silence' ? !a.suspected && a.from <= fault + 1e-3 : (a.kind !== 'exited' && (a.kind !== 'stalled' || a.to > fault + onsetMs / 2)));
   e.absence = e.trigger ? undefined : absences?.filter(isFitting).sort((a, b) => a.from - b.from)[0];
   if (e.kind === 'doubt') return e;
   e.isolated = e.cause === 'silence' && !e.absence && ranOn(e);

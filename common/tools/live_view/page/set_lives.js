@@ -90,7 +90,7 @@ function absencesBetween(recording, host, from, to, restarts) {
       if (lastSign > -Infinity && !absences.some(a => a.to > noticed)) absences.push({ from: lastSign, to: noticed, kind: 'unknown', word: 'unknown' });
       absences.push({ from: noticed, to: back, kind: 'exited', word: has('launcher killed', lastSign, Math.min(soon, f.t + sameFailureMs / 2)) ? 'killed' : isDead ? 'exited' : 'exited or cut off' });
     } else {
-      const word = has('launcher paused', lastSign, Math.min(soon, lastSign + sameFailureMs)) ? 'paused' : 'silent';
+      const word = has('launcher paused', lastSign, Math.min(soon, lastSign + sameFailureMs / 2)) ? 'paused' : 'silent';
       absences.push({ from: lastSign, to: back, kind: 'silent', word, suspected: !failures.some(s => s.t > lastSign && s.t < soon) });
     }
   }

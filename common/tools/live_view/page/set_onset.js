@@ -45,7 +45,9 @@ function exitOf(interval, old, witnesses, heard) {
   const refused = about.find(f => f.kind === 'connection_refused' && (f.t >= heard || mayBeLate(interval, witnesses[witnesses.length - 1], heard)));
   if (!refused || about.some(f => isSuspicion(f) && f.t >= heard && f.t < refused.t)) return undefined;
   const closed = about.find(f => f.kind === 'connection_closed' && f.t > refused.t - heartbeatMs) ?? refused;
-  if (!mayBeLate(interval, closed, closed.t)) return { cause: 'exit', heard: Math.min(heard, closed.t), fault: closed.t, dated: isConfirmed(interval, closed, closed.t) };
+  // A machine that has lost power closes its connections only when it starts again.
+  const late = closed.silenceMs > 1.5 * heartbeatMs;
+  if (!mayBeLate(interval, closed, closed.t)) return { cause: 'exit', heard: Math.min(heard, closed.t), fault: closed.t, dated: !late && isConfirmed(interval, closed, closed.t), late };
   const stall = interval.lives.get(closed.host)?.absences.findLast(a => a.kind === 'stalled' && a.from < closed.t)?.from ?? heard;
   const seen = interval.lives.get(old.host)?.absences.find(a => ['killed', 'unreachable'].includes(a.word) && a.from > stall && a.from < closed.t && a.to > closed.t - heartbeatMs), fault = seen?.from ?? closed.t;
   return { cause: 'exit', heard: Math.min(heard, fault), fault, dated: false, late: !seen };

@@ -85,9 +85,9 @@ export class Wording {
 
   /** Returns a member that was not eligible when its timer expired, and the reason. @param {string} [host] */
   withheld(host) {
-    const { facts, next, rounds } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t <= (next?.t ?? Infinity) && x.host !== next?.host && x.host === (host ?? x.host));
+    const { facts, next, rounds, fault } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t >= fault && x.t <= (next?.t ?? Infinity) && x.host !== next?.host && x.host === (host ?? x.host));
     const reason = f && (withheldReasons[f.reason] ?? 'is not eligible');
-    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand${rounds.some(r => r.host === f.host) ? ' at first' : ''}.` };
+    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand${!next || rounds.some(r => r.host === f.host) ? ' at first' : ''}.` };
   }
 
   mark() {
