@@ -30,7 +30,8 @@ enum client_cut_mode client_cuts_mode(const char *application);
 void client_cuts_observe(void (*on_change)(void *ctx), void *ctx);
 
 struct connection;
-// Makes the connection's running request wait until a silent cut is repaired. Returns false if the connection ends first.
-bool connection_outlasts_silence(struct connection *c);
+// Makes the connection's running request wait until it can send its reply at once. That is after the repair of a silent cut,
+// and together with the other replies that are ready (fiber_join_writers()).
+void connection_await_turn(struct connection *c);
 
 #endif

@@ -294,11 +294,16 @@ void connection_apply_client_cuts(struct connection *c) {
   }
 }
 
-// A client that connects during the cut and gives up leaves nothing behind, because its request also waits here.
-bool connection_outlasts_silence(struct connection *c) {
+// Makes the running request wait until a silent cut is repaired. Returns false if the connection ends first. A client
+// that connects during the cut and gives up therefore leaves nothing behind.
+static bool outlasts_silence(struct connection *c) {
   WAITING(c->op, cut, "the repair of a cut");
   while (c->silenced && !c->gone && !c->ending) event_await(c->op, &c->resumed);
   return !c->silenced;
+}
+
+void connection_await_turn(struct connection *c) {
+  if (outlasts_silence(c)) fiber_join_writers(c->server->loop);
 }
 
 void connection_postpone_cuts(struct connection *c) {
@@ -423,7 +428,7 @@ static void send_reply(struct connection *c, const struct message *request, bson
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body) {
   if (unsent(c) > MESSAGE_MAX_BYTES)
     lost(c); // it does not read what it asked for
-  else if (connection_outlasts_silence(c))
+  else if (outlasts_silence(c))
     send_message(c, response_to, OP_MSG, flags, false, body);
   return c->last_id;
 }
@@ -484,7 +489,7 @@ static void answer(struct connection *c, struct operation *op) {
     return;
   }
   if (!passes_cut(c, &m.body) || (!c->announced && !(announce(c, &m.body) && passes_client_cuts(c, &m.body))) ||
-      !connection_outlasts_silence(c)) {
+      !outlasts_silence(c)) {
     c->ending = true;
     return;
   }
@@ -504,10 +509,7 @@ static void answer(struct connection *c, struct operation *op) {
   if (!is_probe(&m.body)) fiber_end_probe(s->loop);
   bson_t reply = BSON_INITIALIZER;
   s->handler(s->ctx, op, c, &m, &reply);
-  if (c->expects_reply && !bson_empty(&reply) && connection_outlasts_silence(c)) {
-    fiber_join_writers(s->loop);
-    send_reply(c, &m, &reply);
-  }
+  if (c->expects_reply && !bson_empty(&reply) && outlasts_silence(c)) send_reply(c, &m, &reply);
   bson_destroy(&reply);
 }
 

@@ -263,8 +263,8 @@ void dispatch(struct dispatcher *d, struct operation *op, struct connection *con
   bool replies = m->opcode != OP_MSG || !(m->flags & MSG_MORE_TO_COME);
   serve(d, &r, m, NULL, reply, &err);
   if (replies) faults_delay_reply(&r);
-  // The server would wait for the cut anyway, but the record must not end before the client can get its reply.
-  if (replies && conn && !bson_empty(reply)) (void)connection_outlasts_silence(conn);
+  // Nothing may yield between the end of the trace and the reply, because the record would miss a cut or a pause there.
+  if (replies && conn && !bson_empty(reply)) connection_await_turn(conn);
   request_log_end(&r, reply);
   if (!replies) {
     bson_reinit(reply);
