@@ -436,7 +436,8 @@ int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flag
 void connection_send_notice(struct connection *c, int32_t response_to, const bson_t *notice) {
   if (c->gone || c->silenced || unsent(c)) return;
   buf_clear(&c->server->out);
-  message_write(&c->server->out, ++c->last_id, response_to, MSG_MORE_TO_COME, notice, NULL, 0);
+  // A notice takes no id, because delivery_of() may already have promised the next id to the reply.
+  message_write(&c->server->out, 0, response_to, MSG_MORE_TO_COME, notice, NULL, 0);
   send_bytes(c, &c->server->out);
 }
 

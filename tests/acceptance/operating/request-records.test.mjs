@@ -65,6 +65,18 @@ test('one name of a wait serves the timeout, currentOp, the log and the record',
   assert.deepEqual((await administer(router.host, { shardletRequests: 1 })).running, []);
 });
 
+// A member identifies a reply by its id. With another id, the router's lease would kill a cursor whose first batch is in transit.
+test('a notice does not use up the id of the reply', quickToo(), async t => {
+  const { shard } = await start(t), daemon = new Connection(shard.host), parts = [];
+  t.after(() => daemon.close());
+  await daemon.exchange(encode({ hello: 1, internalClient: { minWireVersion: 0, maxWireVersion: 25 }, $db: 'admin' }));
+  daemon.socket.on('data', part => parts.push(part));
+  const [notice, reply] = await Promise.all([daemon.exchange(encode({ ping: 1, comment: 'shardlet', $db: 'admin' }, { flags: EXHAUST_ALLOWED })), daemon.exchange()]);
+  assert.ok(notice.steps && reply.ok);
+  const bytes = Buffer.concat(parts);
+  assert.equal(bytes.readInt32LE(bytes.readInt32LE() + 4), 2);
+});
+
 test('records have no values, and a flood is counted', quickToo(), async t => {
   const { client, orders, router, ended } = await start(t), comment = `shardlet ${'ü'.repeat(100)}`;
   const filter = { a: { [SECRET]: 1 }, $or: [{ b: { $in: [SECRET], $elemMatch: { c: SECRET } } }], $expr: { $eq: [`$${SECRET}`, 1] } };
