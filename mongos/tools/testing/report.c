@@ -220,7 +220,8 @@ static bool count_fields(void *advisor, const void *key, size_t len, void *famil
 
 static const char *reason_of(const struct family *f, const struct collection_record *c) {
   if (c->sharded || c->reason != NULL) return c->sharded ? NULL : c->reason;
-  return f->source == KEY_UNSHARDED ? "a rule leaves it unsharded" : NULL;
+  if (f->source == KEY_UNSHARDED) return "a rule leaves it unsharded";
+  return c->meta_field != NULL ? "a test run does not shard a time series" : NULL;
 }
 
 static void append_collection(struct report *x, struct collection_record *c) {

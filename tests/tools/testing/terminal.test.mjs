@@ -26,6 +26,7 @@ test('the findings of the default key are one piece of advice, unless they fail 
     exports.other = (db, n) => db.collection('orders').findOne({ customerId: n });
     exports.index = (db, name) => db.collection(name).createIndex({ name: 1 }, { unique: true });`;
   const body = `await db.collection('orders').insertOne({ customerId: 1 });
+    await (await db.createCollection('readings', { timeseries: { timeField: 't' } })).insertOne({ t: new Date() });
     for (let n = 0; n < 12; n++) { await app.find(db, 'f' + n, n); await app.other(db, n); }
     for (const name of ['mails', 'prints']) await app.index(db, name);`;
   const files = ['r.xml', 'r.md', 'r.html', 'r.sarif'], words = [...ONE, '--report=r.json', ...files.map(file => `--report=${file}`)];
@@ -33,6 +34,7 @@ test('the findings of the default key are one piece of advice, unless they fail 
   assert.equal(code, 0, text);
   assert.match(text, /Shard keys\n {2}shop\.orders: \{customerId: 1\} would target[^]*no new key for shop\.mails, shop\.prints\.[^]*\nNothing is urgent\. .* \d+ findings of the default shard key\.\n/);
   assert.match(text.replace(/\s+/g, ' '), /Not sharded: shop\.mails, shop\.prints \(.*unique index/);
+  assert.match(text, /^Not sharded: shop\.readings \(.*time series/m);
   assert.doesNotMatch(text, /^::|Fix first|best candidate|Not counted/m);
   assert.ok(JSON.parse(read('r.json')).findings.length > 12);
   assert.deepEqual(JSON.parse(read('r.sarif')).runs[0].results, []);
