@@ -286,11 +286,15 @@ int ask_down(const char *name, struct command_line *line) {
                     "shardlet down stops a whole cluster. To stop a part of it, use: shardlet kill %s", line->words[0]);
     return print_error(&err);
   }
-  if (locate_bypasses_launcher(line)) { // The daemons would keep running.
+  const char *data = folder_to_stop(o);
+  struct cluster_shape shape;
+  // In the image, a launcher's killed daemon leaves a file that suggests a container without a launcher.
+  bool had_launcher = data && shape_read(a, data, &shape);
+  if (!had_launcher && locate_bypasses_launcher(line)) { // The daemons would keep running.
     explain_no_launcher(a, &err);
     return fail(&err);
   }
-  const char *data = folder_to_stop(o), *folder = data ? data : running_cluster(a, o, &err);
+  const char *folder = data ? data : running_cluster(a, o, &err);
   const char *absent = runs_in_container() ? err.message : "No cluster runs here.";
   if (!folder) return err.code == ERR_NonExistentPath ? say_down(o, false, absent) : fail(&err);
   bool ended = end_launcher(a, folder);

@@ -92,13 +92,14 @@ static uint64_t hash_of(const char *line) {
 }
 
 // Returns the index of the first of the `n` lines that has not been printed.
-static size_t first_new(const struct source *s, const char *const *lines, size_t n, int64_t written) {
+static size_t first_new(struct arena *a, const struct source *s, const char *const *lines, size_t n, int64_t written) {
   if (!s->has_answered) {
     for (size_t bytes = 0; n > 0 && (bytes += strlen(lines[n - 1])) <= LOG_TAIL_BYTES;) n--;
     return n;
   }
   int64_t index = s->written - (written - (int64_t)n);
-  if (index < 0) (void)fprintf(stderr, "%s has logged more lines than it keeps, so some are missing.\n", s->name);
+  if (index < 0)
+    (void)fprintf(stderr, "%s has logged more lines than it keeps, so some are missing.\n", text_plain(a, s->name));
   return index > 0 && index <= (int64_t)n && hash_of(lines[index - 1]) == s->last_hash ? (size_t)index : 0;
 }
 
@@ -110,7 +111,7 @@ static void take_lines(struct arena *a, struct source *s, const bson_t *reply, s
     lines[n++] = line;
   }
   int64_t written = doc_i64(reply, "totalLinesWritten", 0);
-  for (size_t i = first_new(s, lines, n, written); i < n; i++)
+  for (size_t i = first_new(a, s, lines, n, written); i < n; i++)
     log_lines_add(to, s->name, arena_strdup(a, lines[i]), strlen(lines[i]));
   s->written = written;
   s->last_hash = n ? hash_of(lines[n - 1]) : 0;

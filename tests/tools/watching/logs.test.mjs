@@ -1,6 +1,8 @@
 // `shardlet logs` and `shardlet down` in a cluster without a launcher.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { newFolder } from '../../support/outcome.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { shardlet as run } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
 import { shardlet } from '../../support/watching.mjs';
@@ -36,6 +38,15 @@ test('logs merges the lines of the daemons, and names a daemon that does not ans
   assert.match(down.stderr, /docker compose --profile sh3 down/);
   await router.stop('SIGKILL');
   assert.deepEqual(namesIn((await run(['logs', 'sh1'], env)).stdout), ['sh1']);
+});
+
+test('in the image, down can be repeated after the launcher has killed a daemon', async t => {
+  const data = newFolder('data'), env = { SHARDLET_RUN_PREFIX: `${newFolder('run')}/daemon-`, SHARDLET_CLUSTER: data };
+  t.after(() => run(['down', '--data', data]));
+  for (const words of [['up', '--detach', '--data', data, '--shards', 0, '--members', 1, '--port', await reservePorts(2)], ['kill', 'rs0'], ['down'], ['down']]) {
+    const { code, stderr } = await run(words, env);
+    assert.equal(code, 0, stderr);
+  }
 });
 
 test('a member logs its vote, and its refusal with the reason', async t => {
