@@ -5,8 +5,8 @@ import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { until } from './wait.mjs';
 
-/** Opens the stream of events on a port until the test `t` ends. */
-export async function openPage(t, port) {
+/** Opens the stream of events on a port until the test `t` ends, and waits for an event of the type `first`. */
+export async function openPage(t, port, first = 'roster') {
   const origin = `http://127.0.0.1:${port}`, [, token] = /name="token" content="(\w+)"/.exec(await (await fetch(origin)).text());
   const [stream] = await once(http.get(`${origin}/events?token=${token}`), 'response'), events = [];
   createInterface(stream).on('line', line => line.startsWith('data:') && events.push(JSON.parse(line.slice('data:'.length)))).on('error', () => {});
@@ -14,7 +14,7 @@ export async function openPage(t, port) {
   const act = (action, headers) => fetch(`${origin}/act?token=${token}`, { method: 'POST', headers, body: JSON.stringify(action) });
   /** Waits for an event, beginning with the one that has the index `from`. */
   const event = (type, matches = () => true, from = 0) => until(() => events.slice(from).find(e => e.type === type && matches(e)), `the event ${type} with ${matches}`);
-  await event('roster');
+  await event(first);
   return {
     events, act, event,
     /** Runs a demonstration to its end, and calls `during` meanwhile. Returns its last event, with a function that lists its events of a type. */

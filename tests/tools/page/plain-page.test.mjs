@@ -64,6 +64,15 @@ test("the page's writer counts a deleted insert as lost", quickToo(), async t =>
   await page.event('writer', e => !e.on, from);
 });
 
+test('a page that opens during a complete outage gets the verdict', async t => {
+  const cluster = await launch(t);
+  await cluster.kill('rs0');
+  const page = await openPage(t, cluster.port + 1, 'acted');
+  assert.deepEqual((await page.event('verdict')).notes, ['No member of rs0 can be reached.']);
+  await cluster.revive();
+  await page.event('verdict', e => !e.notes.length);
+});
+
 test('the journal outlasts a slow change of pages', t => Promise.all([0, 1].map(async shards => {
   const cluster = await launch(t, { shards }), port = shards ? cluster.port : cluster.port + 1;
   let close;

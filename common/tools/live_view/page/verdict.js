@@ -19,7 +19,7 @@ function verdictText() {
 }
 
 function draw() {
-  const [text, bad] = verdictText(), { problems } = present;
+  const [text, bad] = verdictText(), problems = connection.lostSince ? [] : present.problems;
   $('now').classList.toggle('bad', bad || problems.length > 0);
   renew($('verdict'), text, () => [element('b', 'Now'), ' ', text]);
   renew($('problems'), problems, () => problems.flatMap(p => [element('p', p.text), ...p.commands.map(line => element('code', line))]));

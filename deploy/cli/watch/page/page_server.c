@@ -82,6 +82,13 @@ static void follow_set(struct operation *op, struct page_server *p, struct plain
   journal_clear(p->journal);
 }
 
+// Without a member, there is no observer that could publish the verdict.
+static void publish_outage(struct arena *a, const struct page_server *p, const char *text) {
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "notes", "[", BCON_UTF8(text), "]", "daemons", "[", "]");
+  web_publish(p->web, "verdict", fields);
+}
+
 static void observe(struct operation *op, void *server) {
   struct page_server *p = server;
   for (bool reported = false; has_page(p) && !op->killed; arena_reset(op->arena)) {
@@ -98,9 +105,11 @@ static void observe(struct operation *op, void *server) {
                 BCON_UTF8(searched ? "No member of a plain replica set responds." : err.message));
     if (!reported) web_publish(p->web, "acted", fields);
     reported = true;
+    publish_outage(a, p, searched ? arena_printf(a, "No member of %s can be reached.", p->settings.set) : err.message);
     web_serve_requests(op, p->web, NULL);
     (void)op_sleep(op, REOPEN_MS, NULL);
   }
+  journal_clear(p->journal); // The next page must not begin with an old outage.
   p->observing = NULL;
   web_serve_requests(op, p->web, NULL);
 }
