@@ -74,6 +74,23 @@ test('a router that may be inside a partition does not rule out a primary', () =
   assert.match(textFor('unreachable'), /^sh1 cannot elect a primary/);
 });
 
+test('a second fault of a failed member has its own line, and a known cause replaces a symptom', () => {
+  const launcher = state => ({ type: 'launcher', daemons: [['shardlet-sh1a:27017', 'shardlet-sh1a', state, []]] });
+  for (const [first, second, expected] of [
+    [launcher('paused'), launcher('killed'), ['1500 was paused', '6000 was killed']],
+    [launcher('cut off'), launcher('paused'), ['1500 is cut off', '6000 was paused']],
+    [{ type: 'beat' }, probe('sh1', 'a', 'unreachable', { answered: 1500 }), ['1500 does not respond', '6000 is unreachable']],
+    [{ type: 'beat' }, launcher('killed'), ['1500 does not respond', '6000 was killed']],
+    [{ type: 'beat' }, launcher('paused'), ['1500 was paused']],
+  ]) {
+    const { history } = pageAfter(probe('sh1', 'a', 'unresponsive', { answered: 1500 }), first, probe('sh1', 'b', 'primary', { term: 3 }));
+    history.add({ ...second, at: 6000 });
+    const lines = history.moment(Infinity).news.filter(n => n.text.startsWith('shardlet-sh1a ')).reverse();
+    assert.deepEqual(lines.map(n => `${n.at} ${/ (.*?)\./.exec(n.text)[1]}`), expected);
+    assert.deepEqual(lines.map(n => n.text.includes('no primary')), expected.map((_, i) => !i));
+  }
+});
+
 test('a short lag raises no alarm', () => {
   assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 4 })).text, /All members are healthy/);
   assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 5 })).text, /^shardlet-sh1b lags by 5 s/);

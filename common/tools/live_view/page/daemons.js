@@ -6,6 +6,8 @@ import { isAway } from './words.js';
 const knownFaults = { killed: 'killed', ended: 'stopped', paused: 'paused', 'cut off': 'cut off' };
 /** @type {Record<string, string>} */
 const orderedFaults = { kill: 'killed', pause: 'paused', cut: 'cut off' };
+/** The faults that can cause each result of a failed probe. @type {Record<string, string[] | undefined>} */
+const causes = { unreachable: ['killed', 'stopped', 'cut off'], unresponsive: ['paused', 'cut off'] };
 /** An action explains a failure that is noticed within this time. */
 const orderMs = 10000;
 
@@ -21,12 +23,15 @@ function orderFor(now, m, at) {
 
 /**
  * Returns when a member failed. The time is exact if a page requested the fault. Otherwise it is the member's last reply.
- * @param {Moment} now @param {Member | undefined} before @param {Member} m @param {number} at @returns {Fault}
+ * @param {Moment} now @param {Member | undefined} before @param {Member} m @param {string} role @param {number} at @returns {Fault}
  */
-function faultOf(now, before, m, at) {
-  if (before?.fault) return before.fault.exact || !m.answered ? before.fault : { ...before.fault, at: Math.min(before.fault.at, m.answered) };
+function faultOf(now, before, m, role, at) {
+  if (before?.fault) {
+    const isExplained = before.role === before.fault.role && causes[before.role]?.includes(role), fault = isExplained ? { ...before.fault, role } : before.fault;
+    return fault.exact || !m.answered ? fault : { ...fault, at: Math.min(fault.at, m.answered) };
+  }
   const order = orderFor(now, before, at);
-  return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
+  return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, role, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
 }
 
 /** @param {Moment} now @param {Daemon | undefined} before @param {Daemon & {peersSee?: string}} d @param {string} [action] of a page */
@@ -51,7 +56,7 @@ export function withMember(now, m, at) {
     ...membersWhere(now, other => other.host !== m.host), // a member's name changes if its set grows beyond one
     [m.name]: {
       ...m, role, term: m.term ?? before?.term ?? 0, since: before?.role === role ? before.since : at,
-      ledUntil: before?.role === 'primary' ? at : before?.ledUntil, fault: isAway(role) ? faultOf(now, before, m, at) : undefined,
+      ledUntil: before?.role === 'primary' ? at : before?.ledUntil, fault: isAway(role) ? faultOf(now, before, m, role, at) : undefined,
     },
   };
   for (const failed of Object.values(members)) {

@@ -75,7 +75,7 @@ const repeatMs = 10000;
 /** Adds a line, or replaces the line that has the same id. @param {News[]} news @param {News} line */
 const withLine = (news, line) => [line, ...news.filter(n => n.id !== line.id)].sort((a, b) => b.at - a.at);
 
-/** A failed member has one line, which is rewritten when the cause or the duration becomes known. @param {Moment} before @param {Moment} after @param {number} at */
+/** A failure has one line, which is rewritten when the cause or the duration becomes known. A further fault gets another line. @param {Moment} before @param {Moment} after @param {number} at */
 function memberNews(before, after, at) {
   let { news } = after;
   for (const m of Object.values(after.members)) {
@@ -83,8 +83,9 @@ function memberNews(before, after, at) {
     news = rollbackNews(after, was, m, at).reduce(withLine, news);
     if (!was || m.role === 'unknown') continue;
     if (m.fault && (m.role !== was.role || m.fault !== was.fault)) {
-      const text = `${m.name} ${faultText[m.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`, failover = m.fault.term ? m.set : undefined;
-      if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.role}`, bad: true, failover });
+      const text = `${m.name} ${faultText[m.fault.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`, failover = m.fault.term ? m.set : undefined;
+      if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.fault.role}`, bad: true, failover });
+      if (m.role !== was.role && m.role !== m.fault.role) news = withLine(news, lineAt(at, `${m.name} ${faultText[m.role]}.`, `${m.name} ${m.role}`, true));
     }
     if (isAway(was.role) && !isAway(m.role)) news = withLine(news, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false });
     if (m.role === 'primary' && m.found === 'primary' && (was.term !== m.term || was.found === 'secondary')) {

@@ -29,7 +29,8 @@
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, Size>, totals: Record<string, number>, orphans: OldCopy[],
  *   narration?: {sentence: [string, string], at: number}}} Collection
- * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
+ * @typedef {{id: number, at: number, exact: boolean, role: string, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
+ *   `role` describes the failure with which the member's absence began.
  * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
  *   fault?: Fault, votes?: boolean, peersSee?: string, pendingWrites?: number, rollbacks?: Rollback[]}} Member
  * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.
