@@ -3,7 +3,7 @@
 // A round without migrations merges adjacent chunks if that is due.
 //
 // The round first looks for migrations that neither orphans nor a recent failure block. Only the shards that remain
-// available then repeat a failed migration. A round without a new migration reports what hinders it (obstacles.h).
+// available then repeat a failed migration. The round also reports what hinders it (obstacles.h).
 #include <string.h>
 #include <time.h>
 
@@ -20,8 +20,8 @@ enum {
   SELECTION_MS = 5000,     // after this time, a round examines no further collections
   READ_TIMEOUT_MS = 60000, // limits all reads that precede the migrations
   ZONE_BOUNDS_PER_CHUNK = 64,
-  RECHECK_MS = 2000,  // limits the pause between rounds while an obstacle exists, so that its report stays current
-  LASTING_MS = 3000,  // an obstacle is reported after this time
+  RECHECK_MS = 2000,  // limits the pause between rounds during a drain or an obstacle, so that the report stays current
+  LASTING_MS = 3000,  // an obstacle that can end by itself is reported after this time
   FAILING_MS = 10000, // rounds that have failed for this long are reported
 };
 
@@ -29,12 +29,13 @@ struct round {
   struct operation *op;
   struct balancer_term *term;
   struct balancer_view view;
-  struct ordered_move *moves; // has capacity for one migration for each pair of shards
-  struct policy_move *chosen; // the policy's result for one collection, with the same capacity
-  size_t n, moved, splits;    // the numbers of chosen migrations, successful migrations and splits
-  size_t retries;             // the chosen migrations that have just failed
-  bool freed_range;           // it has ended the delay of orphans that block a drain
-  struct obstacles obstacles;
+  struct ordered_move *moves;                     // has capacity for one migration for each pair of shards
+  struct policy_move *chosen;                     // the policy's result for one collection, with the same capacity
+  size_t n, moved, splits;                        // the numbers of chosen migrations, successful migrations and splits
+  size_t retries;                                 // the chosen migrations that have just failed
+  bool freed_range;                               // it has ended the delay of orphans that block a drain
+  struct obstacles blocks;                        // what blocks a drain until the user acts, which is reported at once
+  struct obstacles obstacles;                     // all others
   int64_t began_ms;                               // monotonic time
   int64_t selected_ms, throttled_ms, migrated_ms; // the durations of the three phases
 };
@@ -174,7 +175,21 @@ static bool makes_progress(const struct round *r) {
   return r->n > r->retries || r->moved || r->splits || r->freed_range;
 }
 
-// Reports the obstacles that have lasted, and the migrations that keep failing.
+static bool drains_shard(const struct round *r) {
+  for (size_t i = 0; i < r->n; i++) {
+    if (r->moves[i].reason == REASON_DRAINING) return true;
+  }
+  return false;
+}
+
+// This reads all collections, so it skips a drain that advances, unless the previous round has found it blocked.
+static void examine_drains(struct round *r) {
+  if (r->term->drain_blocked || !makes_progress(r) || (r->n && !drains_shard(r)))
+    obstacles_add_drains(r->op, r->term, &r->blocks, &r->obstacles, may_balance(r));
+  r->term->drain_blocked = r->blocks.rows.n > 0;
+}
+
+// Reports what blocks a drain, the other obstacles that have lasted, and the migrations that keep failing.
 static void report_obstacles(struct round *r) {
   struct balancer_term *term = r->term;
   bool is_hindered = r->obstacles.rows.n && !makes_progress(r);
@@ -183,6 +198,7 @@ static void report_obstacles(struct round *r) {
   else if (!term->hindered_ms)
     term->hindered_ms = clock_mono_ms();
   struct obstacles all = obstacles_new(r->op->arena, &r->view);
+  obstacles_add_all(&all, &r->blocks);
   if (is_hindered && clock_mono_ms() - term->hindered_ms >= LASTING_MS) obstacles_add_all(&all, &r->obstacles);
   failed_moves_report(term->failures, &all);
   term->report_obstacles(term->thread, all.rows.bson);
@@ -197,13 +213,6 @@ static void report_failed_round(struct round *r, const struct error *failure) {
 }
 
 // --- moving ---
-
-static bool drains_shard(const struct round *r) {
-  for (size_t i = 0; i < r->n; i++) {
-    if (r->moves[i].reason == REASON_DRAINING) return true;
-  }
-  return false;
-}
 
 // Waits until throttling_ms have passed since the previous batch of migrations began. A user is waiting for a draining
 // shard, so its migrations start at once. Clears *go if the balancer was disabled meanwhile.
@@ -267,11 +276,11 @@ static bool run_round(struct round *r, struct error *err) {
   if (!view_read_shards(r->op, r->term, &r->view, err)) return !may_balance(r);
   if (!may_balance(r)) {
     failed_moves_keep_only(r->term->failures, NULL, 0);
-    obstacles_add_drains(r->op, r->term, &r->obstacles, false);
+    examine_drains(r);
     return true;
   }
   if (!choose_migrations(r, err)) return false;
-  if (!makes_progress(r)) obstacles_add_drains(r->op, r->term, &r->obstacles, true);
+  examine_drains(r);
   r->selected_ms = clock_mono_ms() - r->began_ms;
   report_obstacles(r); // a migration can take long, and the obstacles of the previous round may have ended
   if (r->n > 0) return run_migrations(r, err);
@@ -285,13 +294,15 @@ bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *i
   r->term = term;
   r->view.interval_ms = 10000; // applies if the settings cannot be read
   r->began_ms = clock_mono_ms();
+  r->blocks = obstacles_new(op->arena, &r->view);
   r->obstacles = obstacles_new(op->arena, &r->view);
   op_deadline_in(op, READ_TIMEOUT_MS, ERR_ExceededTimeLimit);
   term->selecting = true;
   bool ok = run_round(r, err);
   term->selecting = false;
   op->deadline_ms = OPERATION_NO_DEADLINE;
-  *interval_ms = r->obstacles.rows.n ? BSON_MIN(r->view.interval_ms, RECHECK_MS) : r->view.interval_ms;
+  bool rechecks = r->blocks.rows.n || r->obstacles.rows.n || drains_shard(r);
+  *interval_ms = rechecks ? BSON_MIN(r->view.interval_ms, RECHECK_MS) : r->view.interval_ms;
   *moved = r->moved > 0 || r->splits > 0 || r->freed_range;
   struct error interruption = {0};
   if (!op_check(op, &interruption)) return ok;

@@ -130,7 +130,7 @@ static void add_for_chunks(struct obstacles *o, const struct collection_view *c,
 // Adds the obstacles of the collections, and sets *has_chunks if a sharded one has chunks on the shard. Sets *is_empty
 // unless any collection does.
 static bool add_for_collections(struct operation *op, struct balancer_term *term, struct obstacles *o,
-                                const char *shard, bool *has_chunks, bool *is_empty) {
+                                struct obstacles *steps, const char *shard, bool *has_chunks, bool *is_empty) {
   struct collection_view *list;
   struct error err = {0};
   size_t n;
@@ -142,7 +142,7 @@ static bool add_for_collections(struct operation *op, struct balancer_term *term
     *is_empty &= !is_here;
     *has_chunks |= is_here && !c->type.unsplittable;
     if (is_here && c->type.unsplittable)
-      obstacles_add(o, with_destination(o, obstacle_new(o, "unsharded collection", shard, c->type.ns)));
+      obstacles_add(steps, with_destination(o, obstacle_new(o, "unsharded collection", shard, c->type.ns)));
     else if (is_here)
       add_for_chunks(o, c, shard);
     view_close(c);
@@ -150,8 +150,8 @@ static bool add_for_collections(struct operation *op, struct balancer_term *term
   return true;
 }
 
-static bool add_for_drain(struct operation *op, struct balancer_term *term, struct obstacles *o, const char *shard,
-                          bool may_balance) {
+static bool add_for_drain(struct operation *op, struct balancer_term *term, struct obstacles *o,
+                          struct obstacles *steps, const char *shard, bool may_balance) {
   bson_t *filter = arena_bson(op->arena);
   const bson_t **databases;
   struct error ignored;
@@ -159,19 +159,22 @@ static bool add_for_drain(struct operation *op, struct balancer_term *term, stru
   size_t n;
   struct obstacles own = obstacles_new(o->arena, o->view);
   BSON_APPEND_UTF8(filter, "primary", shard);
-  if (!add_for_collections(op, term, &own, shard, &has_chunks, &is_empty) ||
+  if (!add_for_collections(op, term, &own, steps, shard, &has_chunks, &is_empty) ||
       !catalog_find(op, term->config, "databases", filter, NULL, MAX_ROWS, &databases, &n, &ignored))
     return false;
   if (has_chunks && !may_balance)
     obstacles_add(o, obstacle_new(o, o->view->settings.enabled ? "balancer window" : "balancer stopped", shard, NULL));
   obstacles_add_all(o, &own);
   for (size_t i = 0; i < n; i++)
-    obstacles_add(o, with_destination(o, obstacle_new(o, "primary shard", shard, doc_str(databases[i], "_id", ""))));
-  if (is_empty && !n) obstacles_add(o, obstacle_new(o, "drained", shard, NULL));
+    obstacles_add(steps,
+                  with_destination(o, obstacle_new(o, "primary shard", shard, doc_str(databases[i], "_id", ""))));
+  if (is_empty && !n) obstacles_add(steps, obstacle_new(o, "drained", shard, NULL));
   return true;
 }
 
-void obstacles_add_drains(struct operation *op, struct balancer_term *term, struct obstacles *o, bool may_balance) {
-  for (const struct policy_shard *s = o->view->shards; s < o->view->shards + o->view->n_shards; s++)
-    if (s->draining && !add_for_drain(op, term, o, s->name, may_balance)) return;
+void obstacles_add_drains(struct operation *op, struct balancer_term *term, struct obstacles *blocks,
+                          struct obstacles *steps, bool may_balance) {
+  const struct balancer_view *v = blocks->view;
+  for (const struct policy_shard *s = v->shards; s < v->shards + v->n_shards; s++)
+    if (s->draining && !add_for_drain(op, term, blocks, steps, s->name, may_balance)) return;
 }

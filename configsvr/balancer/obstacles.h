@@ -37,8 +37,10 @@ void obstacles_add_all(struct obstacles *o, const struct obstacles *from);
 // Explains the policy's `prevented` migration of an open collection, unless only a recent failure has prevented it.
 void obstacles_add_prevented(struct obstacles *o, const struct collection_view *c, const struct policy_move *m);
 void obstacles_add_failed_round(struct obstacles *o, const struct error *failure);
-// Explains why the draining shards have not been removed. `may_balance` is false if the settings forbid migrations now.
-// It stops at the first error, because it reports only what it has read.
-void obstacles_add_drains(struct operation *op, struct balancer_term *term, struct obstacles *o, bool may_balance);
+// Explains why the draining shards have not been removed. `blocks` receives the settings and flags that keep chunks on
+// a shard, and `steps` receives the commands that even a smooth drain needs. `may_balance` is false if the settings
+// forbid migrations now. It stops at the first error, because it reports only what it has read.
+void obstacles_add_drains(struct operation *op, struct balancer_term *term, struct obstacles *blocks,
+                          struct obstacles *steps, bool may_balance);
 
 #endif

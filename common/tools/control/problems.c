@@ -178,7 +178,24 @@ static void word_zone(const struct obstacle *o, struct problem *p) {
       on_router(o, arena_printf(o->arena, "sh.addShardToZone(%s, %s)", o->js_to, user_js_string(o->arena, zone)));
 }
 
+// Words a step that the launcher's remove-shard takes by itself. It may be running, so the text must not say that the
+// drain is stuck. Returns false unless the launcher has started the shard.
+static bool word_launcher_step(const struct obstacle *o, struct problem *p, const char *state, const char *step) {
+  struct daemon_list members = roster_set(o->roster, o->shard);
+  bool is_own = false;
+  for (size_t i = 0; i < members.n; i++) is_own |= !members.items[i]->external;
+  if (!o->roster->has_launcher || !is_own) return false;
+  p->summary = arena_printf(o->arena, "%s is draining, and it %s.", o->shard, state);
+  p->remedy =
+      arena_printf(o->arena, "'shardlet remove-shard' %s. Run that command, unless it is already running:", step);
+  p->command = user_shardlet_command(o->roster, "remove-shard", o->shard);
+  return true;
+}
+
 static void word_unsharded(const struct obstacle *o, struct problem *p) {
+  if (word_launcher_step(o, p, arena_printf(o->arena, "still has the unsharded collection %s", o->ns),
+                         "moves the collection with moveCollection when all chunks have left"))
+    return;
   p->summary = cannot_drain(o, arena_printf(o->arena, "it has the unsharded collection %s", o->ns));
   p->remedy = "The balancer does not move such a collection, so move it yourself:";
   p->command =
@@ -186,12 +203,17 @@ static void word_unsharded(const struct obstacle *o, struct problem *p) {
 }
 
 static void word_primary_shard(const struct obstacle *o, struct problem *p) {
+  if (word_launcher_step(o, p, arena_printf(o->arena, "is still the primary shard of the database %s", o->ns),
+                         "moves the database with movePrimary when all chunks have left"))
+    return;
   p->summary = cannot_drain(o, arena_printf(o->arena, "it is the primary shard of the database %s", o->ns));
   p->remedy = "The balancer does not move databases, so move it yourself:";
   p->command = on_router(o, arena_printf(o->arena, "db.adminCommand({movePrimary: %s, to: %s})", o->js_ns, o->js_to));
 }
 
 static void word_drained(const struct obstacle *o, struct problem *p) {
+  if (word_launcher_step(o, p, "has no chunks or databases left", "repeats removeShard until the shard is removed"))
+    return;
   p->summary = arena_printf(o->arena, "%s is drained, but it still belongs to the cluster.", o->shard);
   p->remedy = "To remove it, repeat removeShard until its state is 'completed':";
   p->command = on_router(o, arena_printf(o->arena, "db.adminCommand({removeShard: %s})", o->js_shard));

@@ -298,6 +298,7 @@ struct roster *picture_roster(struct arena *a, const struct picture *p, const ch
         .mismatch = d->mismatch,
         .is_router = d->is_router,
         .died = d->died,
+        .external = r->has_launcher && !map_gets(p->launcher_rows, d->host),
         .is_config = !strcmp(d->set, "config"),
         .responds = !failure_text(d->state),
         .source = d,

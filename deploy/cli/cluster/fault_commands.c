@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/control/duration.h"
 #include "common/tools/control/fault_options.h"
@@ -130,6 +131,8 @@ int command_add_shard(const char *name, struct command_line *line) {
 
 // Polls, so that the progress can be printed and Ctrl-C stops the waiting. With --json, prints only the final reply.
 int command_remove_shard(const char *name, struct command_line *line) {
+  enum { HINT_AFTER_MS = 15000 };
+  int64_t hint_at_ms = INT64_MAX;
   struct error err;
   bson_t *request = request_for(name, line);
   if (options_has(line->options, "json")) {
@@ -140,7 +143,13 @@ int command_remove_shard(const char *name, struct command_line *line) {
   const bson_t *reply;
   while (folder && launcher_request(line->arena, folder, request, &reply, &err)) {
     const char *text = doc_str(reply, "text", "");
-    if (strcmp(text, printed) != 0) (void)puts(printed = text);
+    if (strcmp(text, printed) != 0) {
+      (void)puts(printed = text);
+      hint_at_ms = clock_mono_ms() + HINT_AFTER_MS;
+    } else if (clock_mono_ms() >= hint_at_ms) {
+      (void)puts("If something blocks the drain, 'shardlet status' names it.");
+      hint_at_ms = INT64_MAX;
+    }
     (void)fflush(stdout);
     if (!strcmp(doc_str(reply, "state", ""), "completed")) return 0;
     (void)usleep(DRAIN_POLL_US);

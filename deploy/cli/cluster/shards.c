@@ -116,7 +116,6 @@ struct removal {
   struct fleet *fleet;
   struct set *set;
   bool wait;
-  int64_t hint_at_ms; // the loop time at which an unchanged progress deserves a hint; 0 before the first step
   bson_t *reply;
 };
 
@@ -159,7 +158,6 @@ static bool check_removal(struct operation *op, const struct removal *x, struct 
 }
 
 static bool drain_step(struct operation *op, void *ctx, bool *more, struct error *err) {
-  enum { HINT_AFTER_MS = 15000 };
   struct removal *x = ctx;
   struct fleet *f = x->fleet;
   const bson_t *status;
@@ -173,12 +171,6 @@ static bool drain_step(struct operation *op, void *ctx, bool *more, struct error
   if (!stalled) {
     x->set->progress = arena_strdup(f->arena, text);
     event_say(f, completed ? "removed" : "draining", fleet_next(f, NULL, x->set), "%s", text);
-  }
-  if (!stalled || !x->hint_at_ms) x->hint_at_ms = loop_now_ms(op->loop) + HINT_AFTER_MS;
-  if (loop_now_ms(op->loop) >= x->hint_at_ms) {
-    x->hint_at_ms = INT64_MAX;
-    event_say(f, "draining", fleet_next(f, NULL, x->set),
-              "%s If something blocks the drain, 'shardlet status' names it.", text);
   }
   if (ongoing && !help_draining(op, x, status, &remaining, stalled, err)) return false;
   *more = x->wait && !completed;
