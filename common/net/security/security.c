@@ -112,6 +112,7 @@ static bool read_access_control(const struct options *o, struct security *s, str
 const struct security *security_from_options(struct arena *a, const struct options *o, struct error *err) {
   struct security *s = arena_zalloc(a, sizeof *s);
   if (!read_access_control(o, s, err) || !tls_from_options(a, o, &s->tls, err)) return NULL;
+  s->key_file = tls_option_path(a, o, "keyFile");
   for (const struct option *x = security_options; x->name && !s->tls; x++) {
     if (strncmp(x->name, "tls", 3) != 0 || !strcmp(x->name, "tlsMode") || !options_has(o, x->name)) continue;
     (void)error_set(err, ERR_BadValue, "--%s needs TLS: add --tlsMode requireTLS", x->name);

@@ -17,7 +17,8 @@ struct security {
   struct tls *tls; // NULL = none
   bool access_control;
   struct scram_keys keys[CLUSTER_KEYS];
-  size_t n_keys; // 0: only without access control, or on a server that stands alone
+  size_t n_keys;        // 0: only without access control, or on a server that stands alone
+  const char *key_file; // an absolute path, or NULL
 };
 
 extern const struct option security_options[]; // --auth, --keyFile, --tls...; ends with name == NULL

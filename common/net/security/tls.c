@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +24,7 @@ struct tls {
   pthread_mutex_t *lock; // of `current`; a session keeps the context that it began with
   struct contexts current;
   BIO_METHOD *buffers;
-  bool any_host_name;
+  struct tls_client_settings client;
 };
 
 struct tls_session {
@@ -186,6 +187,20 @@ static bool load_contexts(const struct tls *t, struct contexts *c, struct error 
          announce_authorities(c->incoming, o, err) && is_in_date(c->incoming, err) && is_in_date(c->outgoing, err);
 }
 
+const char *tls_option_path(struct arena *a, const struct options *o, const char *name) {
+  char absolute[PATH_MAX];
+  return options_has(o, name) && realpath(options_string(o, name, ""), absolute) ? arena_strdup(a, absolute) : NULL;
+}
+
+static struct tls_client_settings client_settings(struct arena *a, const struct options *o) {
+  const char *certificate = options_has(o, "tlsClusterFile") ? "tlsClusterFile" : own;
+  bool needs_certificate = !options_has(o, "tlsAllowConnectionsWithoutCertificates");
+  return (struct tls_client_settings){.ca_file = tls_option_path(a, o, "tlsCAFile"),
+                                      .certificate_file = needs_certificate ? tls_option_path(a, o, certificate) : NULL,
+                                      .any_certificate = options_has(o, "tlsAllowInvalidCertificates"),
+                                      .any_host_name = options_has(o, "tlsAllowInvalidHostnames")};
+}
+
 static bool tls_new(struct arena *a, const struct options *o, enum tls_mode mode, struct tls **out, struct error *err) {
   struct tls *t = arena_zalloc(a, sizeof *t);
   t->mode = mode;
@@ -195,7 +210,7 @@ static bool tls_new(struct arena *a, const struct options *o, enum tls_mode mode
   t->lock = arena_alloc(a, sizeof(pthread_mutex_t));
   (void)pthread_mutex_init(t->lock, NULL);
   t->buffers = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
-  t->any_host_name = options_has(o, "tlsAllowInvalidHostnames");
+  t->client = client_settings(a, o);
   arena_on_free(a, free_tls, t);
   if (!t->buffers) return unusable(o, "tlsMode", err);
   BIO_meth_set_read_ex(t->buffers, read_input);
@@ -241,6 +256,10 @@ enum tls_mode tls_mode(const struct tls *t) {
   return t ? t->mode : TLS_DISABLED;
 }
 
+const struct tls_client_settings *tls_client_settings(const struct tls *t) {
+  return &t->client;
+}
+
 // --- sessions ---
 
 // A record's type and version. As a message's length they would be more than 64 KB, which no first message has.
@@ -272,7 +291,7 @@ struct tls_session *tls_connect(const struct tls *t, const char *name) {
   ASN1_OCTET_STRING *address = a2i_IPADDRESS(name);
   if (!address) SSL_set_tlsext_host_name(s->ssl, name);
   ASN1_OCTET_STRING_free(address);
-  if (!t->any_host_name && !SSL_set1_host(s->ssl, name)) memory_exhausted(0);
+  if (!t->client.any_host_name && !SSL_set1_host(s->ssl, name)) memory_exhausted(0);
   SSL_set_connect_state(s->ssl);
   return s;
 }

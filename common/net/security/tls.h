@@ -18,8 +18,19 @@ bool tls_for_client(struct arena *a, const struct options *o, struct tls **out, 
 bool tls_rotate(struct tls *t, struct error *err);
 enum tls_mode tls_mode(const struct tls *t); // t may be NULL
 
+// Describes how another client connects like this process. The paths are absolute, or NULL if no such file is needed.
+struct tls_client_settings {
+  const char *ca_file, *certificate_file;
+  bool any_certificate, any_host_name;
+};
+
+const struct tls_client_settings *tls_client_settings(const struct tls *t);
+
 // Whether a connection's first bytes (len > 0) begin a handshake.
 bool tls_begins(const uint8_t *data, size_t len);
+
+// Returns the absolute path of the file that an option names. Returns NULL without that option or that file.
+const char *tls_option_path(struct arena *a, const struct options *o, const char *name);
 
 struct tls_session;
 

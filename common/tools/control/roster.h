@@ -8,6 +8,7 @@
 #include "common/tools/control/member_facts.h"
 
 struct dispatcher;
+struct security;
 
 #define ROUTER_SET "mongos"
 
@@ -43,7 +44,10 @@ struct roster {
   bool (*is_cut)(const struct roster_daemon *a, const struct roster_daemon *b); // is symmetric
   // The verdict uses the members' `links`. A fault command leaves this false, because they do not show its repair yet.
   bool trusts_reports;
-  bool has_launcher; // is set only for problems_find()
+  // The remaining fields are set only for problems_find().
+  bool has_launcher;
+  const struct security *security; // of this process
+  bool has_login;                  // this process is a client that has logged in as a user
 };
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/net/security/security.h"
 #include "common/service/faults/daemon_names.h"
 
 // The project's default image has no shell for the database, so the commands borrow MongoDB's.
@@ -45,35 +46,77 @@ static const char *router_host(const struct roster *r) {
 }
 
 // Returns the words that run a program in this process's container, which has the container's name or id as its host name.
-static const char *exec_prefix(struct arena *a) {
-  if (runs_in_pod()) return arena_printf(a, "%s exec %s -- ", kubectl_command(a), own_hostname(a));
-  return runs_in_container() ? arena_printf(a, "docker exec %s ", own_hostname(a)) : "";
+static const char *exec_prefix(struct arena *a, const char *flags) {
+  if (runs_in_pod()) return arena_printf(a, "%s exec%s %s -- ", kubectl_command(a), flags, own_hostname(a));
+  return runs_in_container() ? arena_printf(a, "docker exec%s %s ", flags, own_hostname(a)) : "";
+}
+
+static const char *shell_word(struct arena *a, const char *word) {
+  __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
+  if (user_is_plain_word(word)) return word;
+  for (; *word; word++) buf_printf(&out, *word == '\'' ? "'\\%c'" : "%c", *word);
+  return arena_printf(a, "'%s'", buf_str(&out));
+}
+
+static const char *tls_options(const struct roster *r) {
+  struct arena *a = r->arena;
+  if (tls_mode(r->security->tls) != TLS_REQUIRED) return "";
+  const struct tls_client_settings *s = tls_client_settings(r->security->tls);
+  return arena_printf(
+      a, " --tls%s%s%s%s", s->ca_file ? arena_printf(a, " --tlsCAFile %s", shell_word(a, s->ca_file)) : "",
+      s->certificate_file ? arena_printf(a, " --tlsCertificateKeyFile %s", shell_word(a, s->certificate_file)) : "",
+      s->any_certificate ? " --tlsAllowInvalidCertificates" : "",
+      s->any_host_name ? " --tlsAllowInvalidHostnames" : "");
+}
+
+// mongosh asks for the password, which therefore appears in no command line.
+struct login {
+  const char *pipe;    // precedes the command, and answers that question
+  const char *flags;   // connect the standard input of a container
+  const char *options; // of mongosh
+};
+
+// A shard does not know the cluster's users, so a command for a member logs in with the key file.
+static struct login login_for(const struct roster *r, bool is_for_member) {
+  struct arena *a = r->arena;
+  if (is_for_member && r->security->key_file)
+    return (struct login){arena_printf(a, "(%scat %s | tr -d '[:space:]'; echo) | ", exec_prefix(a, ""),
+                                       shell_word(a, r->security->key_file)),
+                          " -i", " --username " MEMBER_USER " --authenticationDatabase " MEMBER_DB};
+  if (r->security->access_control || r->has_login)
+    return (struct login){"", " -it",
+                          " --username \"${MONGO_INITDB_ROOT_USERNAME:-root}\" --authenticationDatabase admin"};
+  return (struct login){"", "", ""};
 }
 
 const char *user_mongosh_command(const struct roster *r, const char *hosts, const char *script) {
   struct arena *a = r->arena;
   const char *host = hosts ? hosts : router_host(r), *program = "mongosh";
   if (!user_is_plain_word(host)) return NULL;
-  const char *option = arena_printf(a, " --host %s", host);
+  const char *option = arena_printf(a, " --host %s", host), *tls = tls_options(r);
+  struct login login = login_for(r, hosts != NULL);
   if (runs_in_pod() && listed_routers(r)) {
-    program = arena_printf(a, "%s run mongosh -i --rm --restart=Never --image=" MONGOSH_IMAGE " -- mongosh",
-                           kubectl_command(a));
+    program = arena_printf(a, "%s run mongosh%s --rm --restart=Never --image=" MONGOSH_IMAGE " -- mongosh",
+                           kubectl_command(a), *login.flags ? login.flags : " -i");
   } else if (runs_in_pod()) {
-    program = arena_printf(a, "%smongosh", exec_prefix(a));
+    program = arena_printf(a, "%smongosh", exec_prefix(a, login.flags));
   } else if (listed_routers(r)) {
     program = "docker compose run --rm shell";
     if (!hosts) option = "";
   } else if (runs_in_container()) {
-    program = arena_printf(a, "docker run --rm --network container:%s " MONGOSH_IMAGE " mongosh", own_hostname(a));
+    const char *files = *tls ? arena_printf(a, " --volumes-from %s", own_hostname(a)) : "";
+    program = arena_printf(a, "docker run%s --rm --network container:%s%s " MONGOSH_IMAGE " mongosh", login.flags,
+                           own_hostname(a), files);
   }
-  return arena_printf(a, "%s%s --eval \"%s\"", program, option, script);
+  return arena_printf(a, "%s%s%s%s%s --eval \"%s\"", login.pipe, program, option, tls, login.options, script);
 }
 
 const char *user_shardlet_command(const struct roster *r, const char *command, const char *target) {
   struct arena *a = r->arena;
-  const char *prefix = listed_routers(r) && !runs_in_pod() ? "docker compose run --rm " : exec_prefix(a);
+  const char *prefix = listed_routers(r) && !runs_in_pod() ? "docker compose run --rm " : exec_prefix(a, "");
   bool needs_uri = !r->has_launcher && !listed_routers(r);
-  if (!user_is_plain_word(target) || (needs_uri && !user_is_plain_word(router_host(r)))) return NULL;
+  bool is_secured = *tls_options(r) || *login_for(r, false).options;
+  if (!user_is_plain_word(target) || (needs_uri && (is_secured || !user_is_plain_word(router_host(r))))) return NULL;
   return arena_printf(a, "%sshardlet %s %s%s", prefix, command, target,
                       needs_uri ? arena_printf(a, " --uri mongodb://%s/", router_host(r)) : "");
 }

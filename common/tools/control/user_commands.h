@@ -16,10 +16,11 @@ bool user_is_plain_word(const char *word);
 // Returns a JavaScript string literal that contains nothing which a shell interprets between double quotes.
 const char *user_js_string(struct arena *a, const char *text);
 // Returns a command that runs `script` in mongosh. `hosts` is a member or "SET/host,host", or NULL for a router. The
-// script stands between double quotes, so it must write "$" as "\\$". Returns NULL if no usable address is known.
+// script stands between double quotes, so it must write "$" as "\\$". Returns NULL if no usable address is known. The
+// command has the cluster's options for TLS and login, but never a password.
 const char *user_mongosh_command(const struct roster *r, const char *hosts, const char *script);
 // Returns a command that runs `shardlet COMMAND TARGET` on the cluster. Returns NULL if the target is no plain name, or if
-// no usable address is known.
+// no usable address is known. That includes a secured cluster for which the command would need --uri.
 const char *user_shardlet_command(const struct roster *r, const char *command, const char *target);
 
 #endif

@@ -1,3 +1,4 @@
+#include "common/net/security/security.h"
 #include "common/tools/observer/observer.h"
 
 #include <string.h>
@@ -53,7 +54,10 @@ static void publish_health(struct observer *o, const char *set) {
 static void tell_problems(struct observer *o) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   bson_t *fields = arena_bson(a);
-  BSON_APPEND_ARRAY(fields, "problems", problems_find(picture_roster(a, o->picture, NULL)));
+  struct roster *r = picture_roster(a, o->picture, NULL);
+  r->security = loop_security(o->loop);
+  r->has_login = o->has_login;
+  BSON_APPEND_ARRAY(fields, "problems", problems_find(r));
   if (!is_news(o, fields, &o->problems)) return;
   picture_apply(o->picture, "problems", fields);
   if (o->publish) o->publish(o->ctx, "problems", fields);

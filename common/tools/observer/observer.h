@@ -21,6 +21,7 @@ struct observer {
   struct picture *picture;  // receives every event
   const uint64_t *keyframe; // is positive, and grows if all states must be published again
   const char *own_id;       // the "host:port" of the observing router, or ""
+  bool has_login;           // `call` logs in as a user
   void *ctx;
   probe_transport *call;
   // Receives every event, and may be NULL. `type` is a string literal.

@@ -146,6 +146,7 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   if (notes.n) BSON_APPEND_ARRAY(reply, "notes", notes.bson);
   append_verdicts(r, f, reply);
   r->has_launcher = true;
+  r->security = f->settings.access.security;
   const bson_t *problems = problems_find(r);
   if (!bson_empty(problems)) BSON_APPEND_ARRAY(reply, "problems", problems);
   BSON_APPEND_BOOL(reply, "healthy", healthy);

@@ -239,8 +239,13 @@ static void start(struct operation *op, struct plain_set *s, struct picture *p, 
   bson_t row;
   for (struct array_reader r = array_at(config, "members"); array_next_doc(&r, &row);)
     hosts = arena_printf(op->arena, "%s%s%s", hosts, *hosts ? "," : "", doc_str(&row, "host", ""));
-  s->observer = (struct observer){
-      .loop = op->loop, .picture = p, .keyframe = &only_keyframe, .own_id = "", .ctx = s, .call = call_member};
+  s->observer = (struct observer){.loop = op->loop,
+                                  .picture = p,
+                                  .keyframe = &only_keyframe,
+                                  .own_id = "",
+                                  .ctx = s,
+                                  .call = call_member,
+                                  .has_login = s->connections.uri->user != NULL};
   s->members = (struct member_list){.observer = &s->observer, .pause_ms = PROBE_PAUSE_MS};
   s->addresses = picture_new_map(p);
   picture_await(p, true);
