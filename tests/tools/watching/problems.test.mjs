@@ -1,14 +1,17 @@
 // `status`, `watch` and the page name each lasting problem alike, and its remedy works as it is pasted.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import path from 'node:path';
 import { test } from 'node:test';
-import { MaxKey, MinKey } from 'mongodb';
+import { MaxKey, MinKey, MongoClient } from 'mongodb';
+import { certificate, file } from '../../acceptance/auth/fixtures.mjs';
 import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly } from '../../support/environment.mjs';
 import { assertFormat } from '../../support/formats.mjs';
 import { openPage } from '../../support/live-view.mjs';
 import { killProcess } from '../../support/outcome.mjs';
-import { expectExit } from '../../support/program.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { expectExit, work } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { shardlet, startWatch } from '../../support/watching.mjs';
 import { paste, startAt } from './pasting.mjs';
@@ -30,6 +33,7 @@ async function fill({ admin, client }, name = 'c') {
   return (min, max, toShard) => admin.command({ moveRange: `app.${name}`, min: { _id: min }, max: { _id: max }, toShard });
 }
 
+const hour = n => `${String((new Date().getHours() + n) % 24).padStart(2, '0')}:00`;
 const rangeDeletions = async ({ cluster }, shard) => (await (await cluster.primary(shard)).client()).db('config').collection('rangeDeletions');
 
 test('a drain ends the delay of the orphans in its way, and of no others', async t => {
@@ -68,6 +72,18 @@ test('orphans that a secondary reads block only their own range', async t => {
   await watch.event('problem', { kind: 'orphans', lasts: false });
 });
 
+test('the first round that finds a drain blocked reports it', async t => {
+  const site = await startAt(t, 'manual'), { admin, cluster } = site, move = await fill(site);
+  const rounds = async () => (await admin.command({ balancerStatus: 1 })).numBalancerRounds;
+  await move(0, 10, 'sh2');
+  await admin.command({ balancerStop: 1 });
+  await admin.command({ removeShard: 'sh2' });
+  const before = await rounds();
+  await until(async () => await rounds() >= before + 2);
+  const { balancerObstacles } = await (await cluster.sets.cfg.members[0].client()).db('admin').command({ _shardletFaults: 1 });
+  assert.deepEqual(balancerObstacles?.map(row => row.kind), ['balancer stopped']);
+});
+
 // A shell would run the commands in this name.
 const HOSTILE = 'c"\'`exit 7`\\ !é';
 
@@ -85,7 +101,6 @@ for (const place of ['compose', 'kubernetes', 'manual']) {
     await admin.command({ updateZoneKeyRange: ns, min: { _id: 0 }, max: { _id: 10 }, zone: 'east' });
     await config.collection('collections').updateOne({ _id: ns }, { $set: { noBalance: true } });
     await admin.command({ setAllowMigrations: ns, allowMigrations: false });
-    const hour = n => `${String((new Date().getHours() + n) % 24).padStart(2, '0')}:00`;
     await config.collection('settings').updateOne({ _id: 'balancer' }, { $set: { activeWindow: { start: hour(3), stop: hour(4) } } });
 
     for (const kind of ['balancer stopped', 'balancer window', 'balancing disabled', 'migrations disabled', 'jumbo', 'zone', 'unsharded collection', 'primary shard', 'drained']) {
@@ -158,6 +173,62 @@ test('a set whose majority was emptied needs a forced configuration', async t =>
   assert.equal(await untilNoError(() => c.countDocuments()), 1);
   await c.insertOne({}, { writeConcern: { w: 3 } });
   await noProblem(t, site);
+});
+
+test('a shard that has lost all its data does not belong to the cluster', async t => {
+  const site = await startAt(t, 'manual', { shards: 1 }), [member] = site.cluster.sets.sh1.members, backup = `${member.data}-backup`;
+  await fill(site);
+  await member.stop();
+  fs.renameSync(member.data, backup);
+  await member.launch();
+  const found = await problem(t, site, 'mismatched');
+  assert.deepEqual([found.set, found.summary, found.commands], ['sh1', 'sh1 has no primary that belongs to the cluster.', []]);
+  await member.stop();
+  fs.rmSync(member.data, { recursive: true });
+  fs.renameSync(backup, member.data);
+  await member.start();
+  await noProblem(t, site);
+});
+
+test('the remedies work with a login and TLS, and they leave the end of a drain to remove-shard', async t => {
+  certificate('ca', '/CN=authority');
+  certificate('server', '/CN=server', { by: 'ca', host: 'IP:127.0.0.1' });
+  const files = { tlsCAFile: file('ca.crt'), tlsCertificateKeyFile: file('server.pem') }, data = path.join(work, "it's $HOME");
+  const env = { MONGO_INITDB_ROOT_USERNAME: 'ann', MONGO_INITDB_ROOT_PASSWORD: 'secret', SHARDLET_CLUSTER: data };
+  const security = ['--auth', '--tlsMode=requireTLS', ...Object.entries(files).map(([name, absolute]) => `--${name}=${path.relative(work, absolute)}`)];
+  const { uri } = JSON.parse(await expectExit(0, ['up', '--data', data, '--detach', '--json', '--with', process.pid, '--port', await reservePorts(4), ...security], env));
+  const client = new MongoClient(uri, { ...files, auth: { username: 'ann', password: 'secret' } }), admin = client.db('admin'), local = { args: ['--data', data] };
+  t.after(() => client.close().finally(() => expectExit(0, ['down', '--data', data])));
+  const move = await fill({ admin, client }), watch = startWatch(t, local.args, env);
+  async function remedy(kind) {
+    const found = await problem(t, local, kind, 'Status');
+    assert.deepEqual((await watch.event('problem', { kind, lasts: true })).commands, found.commands);
+    for (const secret of ['secret', fs.readFileSync(path.join(data, 'cluster.key'), 'utf8')]) assert.ok(!JSON.stringify(found).includes(secret));
+    return found.commands[0];
+  }
+
+  await admin.command({ addShardToZone: 'sh1', zone: 'east' });
+  await move(0, 10, 'sh2');
+  await admin.command({ updateZoneKeyRange: 'app.c', min: { _id: 0 }, max: { _id: 10 }, zone: 'east' });
+  await paste(await remedy('orphans'), env); // This command goes to a shard, which does not know the user.
+  await until(async () => (await admin.command({ balancerCollectionStatus: 'app.c' })).balancerCompliant);
+
+  await admin.command({ balancerStop: 1 });
+  await admin.command({ addShardToZone: 'sh2', zone: 'east' });
+  await admin.command({ removeShard: 'sh1' });
+  const finish = await remedy('primary shard');
+  assert.equal(finish, 'shardlet remove-shard sh1');
+  await paste(`echo secret | ${await remedy('balancer stopped')}`, env);
+  assert.match(await paste(finish, env), /sh1 was removed/);
+});
+
+test('remove-shard points to status when the drain does not advance', longOnly(), async t => {
+  const cluster = await launchCluster(), client = new MongoClient(cluster.uri);
+  t.after(() => client.close().finally(() => cluster.stop()));
+  await fill({ admin: client.db('admin'), client });
+  await client.db('config').collection('settings').updateOne({ _id: 'balancer' }, { $set: { activeWindow: { start: hour(3), stop: hour(4) } } }, { upsert: true });
+  await shardlet(t, ['remove-shard', 'sh1', '--data', cluster.data]).line(line => line.includes("'shardlet status' names it"));
+  await problem(t, { args: ['--data', cluster.data] }, 'balancer window', 'Status');
 });
 
 test('the launcher and its router name a daemon that has died', async t => {

@@ -75,6 +75,11 @@ test('failures, waits and marked requests of a cluster', quickToo(), async t => 
 
   const session = operator.startSession();
   session.startTransaction();
+  await ignore(operator.c.insertOne({ _id: 1, k: 1 }, { session }));
+  await session.abortTransaction();
+  await until(async () => (await list()).requests.some(r => r.command === 'abortTransaction' && r.code === 251), 'the failed abort');
+
+  session.startTransaction();
   await operator.c.updateOne({ _id: 1, k: 1 }, { $set: { n: 1 } }, { session });
   const blocked = mark(app, 'updateOne', 1, 'blocked');
   const waiting = /The request is still waiting\..* sh2 has waited \S+ m?s for a lock that an open .*transaction holds\./;
@@ -84,6 +89,7 @@ test('failures, waits and marked requests of a cluster', quickToo(), async t => 
   await blocked;
   assert.equal((await w.event('requests', { request: r => r?.comment === 'blocked' && !r.running })).count, 1);
   assert.ok(!w.events('requests').some(e => e.request?.error === 'DuplicateKey' && e.request.ms < 1000));
+  assert.ok(!w.events('requests').some(e => e.request?.command === 'abortTransaction' && e.request.ms < 1000));
 
   await admin({ moveRange: 'shop.c', min: { k: -200 }, max: { k: -100 }, toShard: 'sh2' });
   await insert(app, -150, 'stale');

@@ -29,6 +29,11 @@ test('a link promises a failover or a migration only if the events show one', ()
   assert.equal(originOf(hanging(0), { failover }).title, 'sh2-1 sends nothing');
 });
 
+test('a heading blames a slow reply only if it took most of the time', () => {
+  const titles = [scattered(0, 9), { ...scattered(0, 9), ms: 2000 }, scattered(0, 3)].map(r => originOf(r, {}).title);
+  assert.deepEqual(titles, ['sh8-1 was slow to reply', 'Slow, without one main wait', 'A short wait or a retry']);
+});
+
 test('a row has the verdict of its record', () => {
   const texts = (...row) => ['command', 'result', 'remark'].map(field => summaryOf(row)[field]);
   assert.deepEqual(texts(unsafe(0)), ['updateMany', 'HostUnreachable', 'may have been applied']);
