@@ -8,6 +8,7 @@
 #include "common/bson/record_ring.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/remote/replica_set_internal.h"
+#include "proto/reply.h"
 
 static struct record_ring ring;
 static bool is_recording;
@@ -94,7 +95,7 @@ void set_history_call_succeeded(struct operation *op, struct replica_set *s, con
                                 int64_t sent_us, const char *host, const bson_t *reply) {
   const char *write = s->history.name && operation_serves_client(op) ? write_name(command) : NULL;
   const struct member *primary = write ? primary_at(s, host) : NULL;
-  if (!primary || doc_has(reply, "writeErrors") || doc_has(reply, "writeConcernError")) return;
+  if (!primary || reply_write_error(reply)) return;
   uint64_t ts = 0;
   (void)doc_timestamp(reply, "operationTime", &ts);
   s->history.last_write = (typeof(s->history.last_write)){primary, write, ts, sent_us, clock_mono_us()};

@@ -297,6 +297,7 @@ void connection_apply_client_cuts(struct connection *c) {
 // Makes the running request wait until a silent cut is repaired. Returns false if the connection ends first. A client
 // that connects during the cut and gives up therefore leaves nothing behind.
 static bool outlasts_silence(struct connection *c) {
+  if (!c->silenced) return true;
   WAITING(c->op, cut, "the repair of a cut");
   while (c->silenced && !c->gone && !c->ending) event_await(c->op, &c->resumed);
   return !c->silenced;
