@@ -9,7 +9,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
-#include "common/net/loop/trace.h"
+#include "common/net/loop/trace_notices.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
@@ -43,6 +43,7 @@ struct job {
   struct event ended;
   size_t refs;
   struct job *next;
+  struct trace trace;
 };
 
 struct ddl_jobs {
@@ -151,6 +152,7 @@ static void run(struct operation *op, void *arg) {
   struct request r;
   struct error err = {0};
   j->op = op;
+  trace_begin_job(&j->trace, op, j->arena);
   COORDINATED_WORK(op, noun_of(j), j->scope.ns);
   request_detached(&r, op, &j->sh->node, j->command, j->db, j->body);
   bool ok = check_not_abandoned(j, &err) && shard_wait_recovered(op, j->sh, &err) &&
@@ -164,6 +166,7 @@ static void run(struct operation *op, void *arg) {
   if (is_abandoned(j) && !ok && err.code == ERR_Interrupted)
     log_info("SHARDING", "Abandoned a DDL command because its request has ended", "command:s namespace:s",
              j->command->name, j->scope.ns);
+  (void)trace_end(&j->trace);
   j->op = NULL;
   j->event_time = operation_event_time(op);
   if (!ok) error_copy(&j->err, &err, j->arena);
@@ -238,7 +241,8 @@ static bool wait_for(struct operation *op, struct job *j, bool is_own, struct er
   WAITING(op, ddl, "a DDL operation on {on}", .on = arena_strdup(op->arena, j->scope.ns ? j->scope.ns : j->db));
   if (is_own) {
     waiting.kind = WAITS_work;
-    waiting.detail = "the shards to carry out the command";
+    waiting.detail = j->scope.ns ? "the shards to carry out the command" : "its own part of the command";
+    waiting.job = &j->trace;
   }
   while (!j->done) {
     bool timed_out;

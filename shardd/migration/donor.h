@@ -3,6 +3,7 @@
 #ifndef SHARDLET_SHARDD_MIGRATION_DONOR_H
 #define SHARDLET_SHARDD_MIGRATION_DONOR_H
 
+#include "common/net/loop/trace.h"
 #include "shardd/migration/donor_cloner.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
@@ -27,6 +28,7 @@ struct migration_donor {
   struct arena *arena;
   size_t refs;
   struct move_request request;
+  struct trace trace; // tells the waiting requests what the migration waits for
 
   struct coordinator_doc doc; // the coordinator document, which step 3 stores
   char id_text[37];           // doc.id, for log messages

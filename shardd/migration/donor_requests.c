@@ -79,7 +79,7 @@ static struct migration_donor *join_or_start(struct shard *sh, const struct requ
 }
 
 static bool await_end(struct operation *op, struct migration_donor *d, struct error *err) {
-  WAITING(op, work, "{detail}", .detail = "the end of the migration");
+  WAITING(op, work, "{detail}", .detail = "the end of the migration", .job = &d->trace);
   while (!d->done)
     if (!event_wait(op, &d->ended, err)) return false;
   return true;

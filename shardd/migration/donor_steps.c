@@ -24,6 +24,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/coordinated_work.h"
+#include "common/net/loop/trace_notices.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl.h"
@@ -76,6 +77,7 @@ static bool check_collection(struct operation *op, struct migration_donor *d, co
 static bool wait_for_own_deletions(struct operation *op, struct migration_donor *d, struct error *err) {
   struct key min = bound_key(op->arena, d->doc.min), max = bound_end(op->arena, d->doc.max);
   bool timed_out;
+  AWAITING_DELETION(op, d->request.ns);
   if (range_deleter_wait_clear(op, d->sh->deleter, d->doc.collection, min, max,
                                d->sh->parameters.receive_wait_for_range_deleter_ms, &timed_out, err))
     return true;
@@ -326,6 +328,7 @@ static bool wait_for_deletion(struct operation *op, struct migration_donor *d, s
   remove_coordinator_doc(op, d);
   log_info("MIGRATE", "Waiting for migration cleanup after chunk commit", "namespace:s migrationId:s range:s",
            d->request.ns, d->id_text, range_text(op->arena, d->doc.min, d->doc.max));
+  AWAITING_DELETION(op, d->request.ns);
   if (range_deleter_wait_task(op, d->sh->deleter, d->doc.id, err)) return true;
   struct error why = *err;
   return error_set(err, ERR_OrphanedRangeCleanUpFailed,
@@ -483,6 +486,7 @@ static void leave_to_recovery(struct operation *op, struct migration_donor *d) {
 static void end_migration(struct operation *op, void *donor) {
   struct migration_donor *d = donor;
   struct migrations *m = d->sh->migrations;
+  trace_begin_job(&d->trace, op, d->arena);
   if (d->result.code) handle_failure(op, d, &d->result);
   // The client may start another migration after the reply, and the recipient rejects it until it has the decision.
   if (d->interrupted && !d->result.code && !d->delivered) send_decision(op, d);
@@ -491,6 +495,7 @@ static void end_migration(struct operation *op, void *donor) {
   record_statistics(op, d);
   m->donor = NULL; // This ends the capture. A running fetch keeps the cloner alive.
   leave_to_recovery(op, d);
+  (void)trace_end(&d->trace);
   d->done = true;
   event_signal(&m->changed);
   event_signal(&d->ended);
@@ -504,7 +509,9 @@ void donor_run(struct operation *op, void *donor) {
   uuid_new(d->doc.id);
   uuid_text(d->doc.id, d->id_text);
   struct error err = {0};
+  trace_begin_job(&d->trace, op, d->arena);
   if (!run_steps(op, d, &err)) error_copy(&d->result, &err, d->arena);
+  (void)trace_end(&d->trace);
   d->interrupted = op->killed == ERR_Interrupted;
   d->op = NULL;
   background_start(d->sh, op->what, end_migration, d);

@@ -8,6 +8,7 @@
 #ifndef SHARDLET_SHARDD_MIGRATION_RECIPIENT_H
 #define SHARDLET_SHARDD_MIGRATION_RECIPIENT_H
 
+#include "common/net/loop/trace.h"
 #include "common/store/change.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/migration/migration_documents.h"
@@ -35,6 +36,7 @@ struct migration_recipient {
   struct shard *sh;
   struct arena *arena;
   size_t refs;
+  struct trace trace; // tells the donor's requests what the recipient waits for
   const char *ns, *session_id, *from, *from_shard;
   uint8_t id[16], lsid[16]; // identify the migration and its logical session
   char id_text[37];         // id, for log messages

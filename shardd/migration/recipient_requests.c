@@ -113,15 +113,22 @@ static struct migration_recipient *find(const struct request *r) {
   return x;
 }
 
+// Also succeeds if the recipient is still copying after STATUS_WAIT_MS.
+static bool await_steady(struct operation *op, struct migration_recipient *x, struct error *err) {
+  bool ok = true, timed_out = false;
+  int64_t end = loop_now_ms(op->loop) + STATUS_WAIT_MS;
+  WAITING(op, work, "{detail}", .detail = "the copy of the range", .job = &x->trace);
+  while (ok && x->state < RECIPIENT_STEADY && !timed_out) {
+    int64_t left = end - loop_now_ms(op->loop);
+    ok = left <= 0 ? (timed_out = true) : event_wait_for(op, &x->changed, left, &timed_out, err) || timed_out;
+  }
+  return ok;
+}
+
 static bool recv_chunk_status(struct request *r, bson_t *reply, struct error *err) {
   struct migration_recipient *x = find(r);
-  bool wait = doc_bool(r->body, "waitForSteadyOrDone", false), ok = true, timed_out = false;
-  int64_t end = loop_now_ms(r->op->loop) + STATUS_WAIT_MS;
-  while (ok && wait && x && x->state < RECIPIENT_STEADY && !timed_out) {
-    int64_t left = end - loop_now_ms(r->op->loop);
-    ok = left <= 0 ? (timed_out = true) : event_wait_for(r->op, &x->changed, left, &timed_out, err) || timed_out;
-  }
-  if (wait && x) BSON_APPEND_BOOL(reply, "waited", true);
+  bool waits = x && doc_bool(r->body, "waitForSteadyOrDone", false), ok = !waits || await_steady(r->op, x, err);
+  if (waits) BSON_APPEND_BOOL(reply, "waited", true);
   report(x, r->op->arena, reply);
   recipient_unref(x);
   return ok;
@@ -144,16 +151,22 @@ static void ask_commit(struct migration_recipient *x, const struct request *r) {
   event_signal(&x->changed);
 }
 
+static bool await_adoption(struct operation *op, struct migration_recipient *x, struct error *err) {
+  WAITING(op, work, "{detail}", .detail = "the adoption of the range", .job = &x->trace);
+  // invariant: the donor, whose section holds, hears of a failure at once: clearing up here waits for transactions,
+  // which may wait for that section.
+  while (!committed(x) && !x->ended && !x->error.code)
+    if (!event_wait(op, &x->changed, err)) return false;
+  return true;
+}
+
 static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *err) {
   struct migration_recipient *x = find(r);
   if (!x)
     return error_set(err, ERR_CommandFailed, "startCommit received commit request from a stale session %s",
                      doc_str(r->body, "sessionId", ""));
   ask_commit(x, r);
-  bool ok = true;
-  // invariant: the donor, whose section holds, hears of a failure at once: clearing up here waits for transactions,
-  // which may wait for that section.
-  while (ok && !committed(x) && !x->ended && !x->error.code) ok = event_wait(r->op, &x->changed, err);
+  bool ok = await_adoption(r->op, x, err);
   if (ok && !committed(x)) {
     // Interrupted tells the client that another command, such as a drop, has stopped the migration.
     int code = x->error.code == ERR_Interrupted ? ERR_Interrupted : ERR_CommandFailed;

@@ -21,6 +21,7 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/trace_notices.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
@@ -51,6 +52,7 @@ static bool wait_for_deletions(struct operation *op, struct migration_recipient 
   log_info("MIGRATE", "Waiting for deletion of orphans", "namespace:s migrationId:s range:s", r->ns, r->id_text,
            range_text(op->arena, r->min, r->max));
   bool timed_out;
+  AWAITING_DELETION(op, r->ns);
   if (range_deleter_wait_clear(op, d, r->collection, r->min_key, r->max_key,
                                r->sh->parameters.receive_wait_for_range_deleter_ms, &timed_out, err))
     return true;
@@ -264,7 +266,9 @@ void recipient_run(struct operation *op, void *recipient) {
            "namespace:s migrationId:s min:b max:b fromShard:s migrationSessionId:s", r->ns, r->id_text, r->min, r->max,
            r->from_shard, r->session_id);
   struct error err = {0};
+  trace_begin_job(&r->trace, op, r->arena);
   bool ok = run_steps(op, r, &err);
+  (void)trace_end(&r->trace);
   start_cleanup(op, r, ok ? NULL : &err);
 }
 

@@ -17,6 +17,7 @@
 #ifndef SHARDLET_SHARDD_RANGE_DELETER_H
 #define SHARDLET_SHARDD_RANGE_DELETER_H
 
+#include "common/net/loop/trace.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/shard.h"
 
@@ -34,6 +35,9 @@ void range_deleter_wake(struct range_deleter *d); // Makes waiting tasks check t
 // Runs the tasks on a primary, in its own fiber, until its operation is killed.
 void range_deleter_run(struct operation *op, void *deleter);
 
+// Names the following waits for the deleter (see WAITING()).
+#define AWAITING_DELETION(op, ns)                                                                                      \
+  WAITING(op, work, "{detail}", .detail = "the deletion of orphaned documents", .on = ns)
 // Waits until no task overlaps the range. After `ms`, it sets *timed_out and returns false.
 bool range_deleter_wait_clear(struct operation *op, struct range_deleter *d, const uint8_t collection[16],
                               struct key min, struct key max, int64_t ms, bool *timed_out, struct error *err);

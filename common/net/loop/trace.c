@@ -152,6 +152,28 @@ static void add_call(const struct traced_call *call, struct trace_step *step, st
   add_reported_steps(call, step, step->running && quiet_us < SILENCE_US, all, owner);
 }
 
+// A job's calls and short waits are its ordinary work. The request's own trace already has this process's standstills.
+static bool explains_job(const struct trace_step *s) {
+  if (s->kind == WAITS_other || s->kind == WAITS_reply) return false;
+  if (s->kind == WAITS_stoodStill && !*s->by) return false;
+  return s->us >= (int64_t)TRACE_SLOW_US * (kinds[s->kind].remarkable ? 1 : s->count);
+}
+
+// Adds what the job has waited for since the request began to await it.
+static void add_job_steps(const struct trace *job, const struct trace_step *awaiting, struct trace_steps *all,
+                          struct trace *owner) {
+  struct trace_steps steps;
+  trace_snapshot(job, awaiting->start_us + awaiting->us, &steps);
+  for (struct trace_step *s = steps.at; s < steps.at + steps.n; s++) {
+    int64_t earlier_us = BSON_MAX(awaiting->start_us - s->start_us, 0);
+    s->start_us += earlier_us;
+    s->us -= earlier_us;
+    s->depth = (uint8_t)BSON_MIN(s->depth + awaiting->depth + 1, INT8_MAX);
+    s->running &= awaiting->running;
+    if (explains_job(s)) trace_steps_add(all, s, owner);
+  }
+}
+
 static void add_scope(struct trace_steps *all, const struct wait_scope *s, int64_t now_us, struct trace *owner) {
   struct trace_step step = {or_empty(s->on),          or_empty(s->detail),        "",
                             .start_us = s->start_us,  .us = now_us - s->start_us, .count = 1,
@@ -160,6 +182,8 @@ static void add_scope(struct trace_steps *all, const struct wait_scope *s, int64
     add_call(s->call, &step, all, owner);
   else
     trace_steps_add(all, &step, owner);
+  // Only a request looks into a job, because two jobs could await each other.
+  if (s->job && !s->trace->is_job) add_job_steps(s->job, &step, all, owner);
 }
 
 void trace_snapshot(const struct trace *t, int64_t now_us, struct trace_steps *out) {

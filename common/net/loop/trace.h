@@ -68,7 +68,7 @@ struct trace_steps {
   struct trace_step at[TRACE_STEPS]; // in no order
 };
 
-// The state of one request, which its nested commands and its parallel branches share.
+// The state of one request or job, which its nested commands and its parallel branches share.
 struct trace {
   struct operation *op;
   struct arena *arena;
@@ -78,6 +78,7 @@ struct trace {
   struct wait_scope *open; // the scopes that have waited and not ended, newest first
   int64_t calls;           // the number of calls to other daemons
   const char *gave_up;     // see trace_give_up(); may be NULL
+  bool is_job;             // see trace_begin_job()
   bool remarkable;         // a call has failed, or a wait had a remarkable kind
   bool may_have_written;   // it has proposed a write, or has made a call that is not known to be harmless
   bool uncommitted;        // a member has acknowledged its write before the commit, so a rollback can undo the write
@@ -96,11 +97,12 @@ struct trace {
   struct trace_steps done; // must be last, because its array is not zeroed
 };
 
-// The strings must outlive the scope, and may be NULL. The owner of a scope may change them between two waits.
+// The strings and the job must outlive the scope, and may be NULL. The owner of a scope may change them between two waits.
 struct wait_scope {
   enum wait_kind kind;
   const char *condition; // completes "while waiting for"; "{on}" and "{detail}" stand for those fields
   const char *on, *detail;
+  const struct trace *job; // the job that the request awaits, whose long waits then become steps of the request
   // The remaining fields are internal.
   struct operation *op;
   struct trace *trace; // NULL until the first wait, and if the operation has no trace
@@ -110,8 +112,8 @@ struct wait_scope {
   uint8_t depth;
 };
 
-// The optional arguments after the condition are `.on =` and `.detail =`. Neither may contain a value from a document or
-// a filter. The variable `waiting` is the scope. A scope that never waits costs a few stores, and leaves no step.
+// The optional arguments after the condition are `.on =`, `.detail =` and `.job =`. No string may contain a value from a
+// document or a filter. The variable `waiting` is the scope. A scope that never waits costs a few stores, and leaves no step.
 #define WAITING(operation, name, ...)                                                                                  \
   __attribute__((cleanup(wait_scope_leave))) struct wait_scope waiting = {WAITS_##name, __VA_ARGS__};                  \
   wait_scope_enter(&waiting, operation)
@@ -126,7 +128,7 @@ const char *wait_scope_text(const struct wait_scope *s, char *text, size_t size)
 // the parent operations. Leaves other errors unchanged, accepts NULL for `err`, and returns false.
 bool wait_name_timeout(struct operation *op, struct error *err) __attribute__((cold));
 
-// Returns the trace of the operation or of its parent, or NULL if it runs no request.
+// Returns the trace of the operation or of its parent, or NULL if it runs neither a request nor a traced job.
 struct trace *operation_trace(const struct operation *op);
 
 // Notes why a failed call is not repeated: "unsafe", "cursor", "attempts" or "time". `why` must be a literal. The first reason stays.

@@ -90,14 +90,13 @@ static void run_ticker(struct operation *op, void *arg) {
   l->traces.tick_us = 0;
 }
 
-void trace_begin(struct trace *t, struct operation *op, struct connection *conn, void *request) {
+// Returns the time.
+static int64_t attach(struct trace *t, struct operation *op, struct arena *a) {
   struct loop *l = op->loop;
   int64_t now_us = check_ticker(l);
   INVARIANT(!operation_trace(op) && !*operation_scope(op));
-  memset(t, 0, offsetof(struct trace, done.at));
   t->op = op;
-  t->arena = op->arena;
-  t->request = request;
+  t->arena = a;
   t->start_us = now_us;
   enqueue(l, t, now_us);
   operation_set_trace(op, t);
@@ -107,8 +106,20 @@ void trace_begin(struct trace *t, struct operation *op, struct connection *conn,
     l->traces.ask_until_us = now_us + TRACE_SLOW_US; // Without the ticker, a pause has left no mark.
     (void)operation_start(l, "requestTicker", run_ticker, NULL);
   }
+  return now_us;
+}
+
+void trace_begin_job(struct trace *t, struct operation *op, struct arena *a) {
+  t->is_job = true;
+  (void)attach(t, op, a);
+}
+
+void trace_begin(struct trace *t, struct operation *op, struct connection *conn, void *request) {
+  memset(t, 0, offsetof(struct trace, done.at));
+  t->request = request;
+  int64_t now_us = attach(t, op, op->arena);
   bool was_cut = conn && connection_has_backlog(conn);
-  if (!conn || (!was_cut && now_us >= l->traces.ask_until_us)) return;
+  if (!conn || (!was_cut && now_us >= op->loop->traces.ask_until_us)) return;
   int64_t unread_us = connection_silent_ms(conn) * 1000 - (was_cut ? 0 : now_us - operation_started_us(op));
   if (unread_us < TRACE_SLOW_US) return;
   t->start_us -= unread_us;

@@ -22,6 +22,9 @@ enum {
 
 // Makes `t` the trace of the operation, which must have neither a trace nor a scope. `conn` is the request's connection, or NULL.
 void trace_begin(struct trace *t, struct operation *op, struct connection *conn, void *request);
+// Traces a job that requests await (see `job` in struct wait_scope) until trace_end(). `t` must be zeroed, or must have
+// ended in an earlier operation of the same job, whose steps it keeps. `a` must live as long as `t`.
+void trace_begin_job(struct trace *t, struct operation *op, struct arena *a);
 // Sends notices as replies to the message `request_id`, until the trace ends.
 void trace_start_notices(struct trace *t, struct connection *conn, int32_t request_id);
 // Detaches the trace from its operation, and returns the time. The trace's steps stay readable.

@@ -7,7 +7,7 @@
 
 struct write {
   struct repl *repl;
-  struct trace *trace;      // of the request that writes; NULL for a transaction and for background work
+  struct trace *trace;      // of the writer; NULL for a transaction and for most background work
   struct change_list list;  // of the open proposal
   struct write_parts parts; // the changes before those in `list`, if the proposal is an entry group
   size_t part_bytes;        // see write_split_at(); 0 = never

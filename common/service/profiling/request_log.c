@@ -196,7 +196,7 @@ struct running_story {
 };
 
 static bool account_for_running(struct account *a, struct trace *t, int64_t now_us) {
-  if (now_us - t->start_us < TRACE_SLOW_US || !is_from_application(t->request)) return false;
+  if (t->is_job || now_us - t->start_us < TRACE_SLOW_US || !is_from_application(t->request)) return false;
   account_for(a, t, now_us, NULL, 0);
   return !awaits_data(a->request) || has_remarkable_wait(&a->steps);
 }

@@ -147,6 +147,28 @@ test('a killed primary, a paused primary and a missing router', async t => {
   await cluster.continue();
 });
 
+test('a slow migration or DDL command names what its work waited for', async t => {
+  const { cluster, admin, operator, list } = await setUp(t, { setParameter: { orphanCleanupDelaySecs: 900, receiveChunkWaitForRangeDeleterTimeoutMS: 1500 } });
+  /** Expects the sentence while the command waits, and in its record after `release` has let it finish. */
+  async function explains(command, running, sentence, release) {
+    const find = async waits => (await list()).requests.find(r => r.command === command && Boolean(r.running) === waits && sentence.test(r.text));
+    await until(() => find(true), `${sentence} for the waiting ${command}`);
+    await release();
+    await running;
+    await until(() => find(false), `${sentence} for the finished ${command}`);
+  }
+  const move = (min, toShard) => admin({ moveRange: 'shop.c', min: { k: min }, max: { k: min + 100 }, toShard });
+
+  await cluster.hold('migration', 'caught-up');
+  await explains('moveRange', move(-100, 'sh2'), /sh1 (has )?held the request for \S+ m?s at a hold or a fail point \(caught-up\)/, () => cluster.release());
+
+  await assert.rejects(move(-100, 'sh1'), /orphans/);
+  assert.match((await list()).requests.findLast(r => r.command === 'moveRange').text, /sh1 waited \S+ m?s for the deletion of orphaned documents on shop\.c/);
+
+  await cluster.stall('sh2');
+  await explains('drop', operator.c.drop(), /sh2 (has )?held the request for \S+ m?s because of 'shardlet stall'/, () => cluster.continue());
+});
+
 test('the members of a plain replica set', async t => {
   const { cluster, app, list, listed, compare } = await setUp(t, { shards: 0 }), w = await watch(t, '--data', cluster.data, '--page', '0');
   const { names: [paused] } = await cluster.pause('rs0-secondary');
