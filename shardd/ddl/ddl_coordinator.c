@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/coordinated_work.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/frozen.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
@@ -385,6 +386,7 @@ bool ddl_call(struct operation *op, struct shard *sh, const struct shard_list *s
 static bool await_any_member(struct operation *op, struct shard *sh, const char *name, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + ABSENT_MS;
   struct replica_set *set;
+  WAITING(op, member, "a member of shard {on}", .on = name);
   while ((set = shard_registry_get(op, sh->shards, name, err)) && !replica_set_answers(op, set)) {
     if (loop_now_ms(op->loop) >= end)
       return error_set(err, ERR_FailedToSatisfyReadPreference, "no member of it answers%s",

@@ -6,6 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 
 enum {
@@ -62,6 +63,7 @@ static bool is_stuck(const struct lock_request *x, struct error *err) {
 // Waits until no older request conflicts. The request keeps its place in the list, so no newer one can overtake it.
 static bool await_turn(struct operation *op, struct ddl_locks *l, const struct lock_request *request,
                        struct error *err) {
+  WAITING(op, ddl, "a DDL operation on {on}", .on = request->scope.ns);
   for (;;) {
     struct lock_request *ahead = NULL;
     if (request->shared.code) return error_set(err, request->shared.code, "%s", request->shared.message);

@@ -20,6 +20,7 @@ bool long_writes_await(struct operation *op, struct shard *sh, const char *ns, s
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   int64_t deadline = loop_now_ms(op->loop) + MAX_WAIT_MS;
   bool ok = true, timed_out = false;
+  WAITING(op, work, "{detail}", .detail = "the end of long writes", .on = ns);
   metadata_pin(n);
   n->section.near++;
   while (ok && !timed_out && long_writes_since(sh, ns, INT64_MAX)) {

@@ -6,6 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/trace.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/migration/recipient.h"
 #include "shardd/migration/donor.h"
@@ -78,6 +79,7 @@ bool migrations_hold(struct operation *op, struct migrations *m, const char *ns,
     map_puts(m->holds, ns, h);
   }
   h->n++; // none begins from here on
+  WAITING(op, work, "{detail}", .detail = "the end of a migration", .on = ns);
   while (migrations_running(m, ns)) {
     if (interrupt) interrupt_running(m, ns);
     if (event_wait(op, &m->changed, err)) continue;

@@ -165,6 +165,11 @@ test('a slow migration or DDL command names what its work waited for', async t =
   await assert.rejects(move(-100, 'sh1'), /orphans/);
   assert.match((await list()).requests.findLast(r => r.command === 'moveRange').text, /sh1 waited \S+ m?s for the deletion of orphaned documents on shop\.c/);
 
+  await cluster.kill('sh2');
+  await assert.rejects(operator.c.rename('d'), { codeName: 'FailedToSatisfyReadPreference' });
+  assert.match((await list()).requests.findLast(r => r.command === 'renameCollection').text, /sh1 found no (suitable member|primary) in sh2 for/);
+  await cluster.revive();
+
   await cluster.stall('sh2');
   await explains('drop', operator.c.drop(), /sh2 (has )?held the request for \S+ m?s because of 'shardlet stall'/, () => cluster.continue());
 });
