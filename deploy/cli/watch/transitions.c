@@ -167,6 +167,11 @@ static void report_outage(struct transitions *t, struct arena *a, struct reporte
                v->lost_links || v->primary ? set_condition_text(a, v, set) : set_outage_text(a, t->picture, set));
 }
 
+// Returns true if only the launcher or the peers report a primary. It may have just failed, and its waits are unknown.
+static bool is_hearsay(const struct daemon_state *primary) {
+  return primary && is_probe_failure(primary->probed);
+}
+
 static void report_set(struct transitions *t, struct arena *a, const char *set) {
   struct reported_set *s = reported_set(t, set);
   const struct daemon_state *primary = picture_primary(t->picture, set);
@@ -177,7 +182,7 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   if (v.minority_primary && v.minority_primary->source == s->primary) s->lost_majority = true;
   if (v.primary && v.primary->source == s->primary && s->primary->term == s->term) s->lost_majority = false;
   report_outage(t, a, s, set, &v);
-  majority_reads_report(a, t->out, &v, set, &s->reads);
+  if (!is_hearsay(primary)) majority_reads_report(a, t->out, &v, set, &s->reads);
   if (!primary) return;
   bool terms_known = s->term && !failure_text(primary->probed);
   bool is_new = terms_known ? primary->term > s->term : primary != s->primary;
@@ -203,8 +208,10 @@ static void report_wait(struct transitions *t, struct arena *a, const char *set,
   bson_t **reported = &reported_set(t, set)->awaited[kind];
   const bson_t *members = client_wait_members(a, t->picture, set, kind);
   if (*reported ? bson_equal(*reported, members) : bson_empty(members)) return;
-  // An outage replaces a wait, but does not end it.
-  if ((kind == CLIENT_WAIT_MAJORITY || kind == CLIENT_WAIT_INDEX) && !set_is_writable(t->picture, set)) return;
+  if (kind == CLIENT_WAIT_MAJORITY || kind == CLIENT_WAIT_INDEX) {
+    if (!set_is_writable(t->picture, set)) return; // An outage replaces a wait, but does not end it.
+    if (bson_empty(members) && is_hearsay(picture_primary(t->picture, set))) return;
+  }
   if (!*reported) *reported = arena_bson(t->picture->arena);
   const char *text = kind == CLIENT_WAIT_FROZEN && bson_empty(members) ? vanished_text(a, t->picture, *reported) : NULL;
   bson_reinit(*reported);

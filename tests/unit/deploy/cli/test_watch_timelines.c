@@ -170,6 +170,12 @@ static const struct step timelines[][12] = {
      {10800, "a0", POINT(12, ",'historyExhausted':true")},
      {10900, "a0", POINT(0, ""), NULL, "!s old"},
      {11000, "a1", HEALTHY, "event:delayed\nageSeconds:0|on sh1 are current again\nkind:majority,names:[]"}},
+    // A primary's missing report ends no wait.
+    {{10100, "a0", POINT(0, "")},
+     {10200, "a1", DELAYED, "event:delayed"},
+     {10300, "a2", DELAYED, "event:delayed\nevent:waiting"},
+     {10400, "a0", POINT(2, ""), "event:reads"},
+     {10500, "a0", DOWN ",'peersSee':'primary'", "r0 cannot reach a0"}},
     {{10100, "a2", DELAYED ",'fsyncLocked':true", "event:lock\nevent:delayed"},
      {10200, "a0", POINT(2, ""), "{name:a1,cause:lag},{name:a2,cause:lock}|a1 lags and a2 is locked by fsyncLock."},
      {10300, "a1", DOWN, "a1\nkind:majority,names:[a2]",
