@@ -121,10 +121,22 @@ static bool is_running(const struct story *x, const struct step *s) {
   return x->running && doc_bool(s->doc, "running", false);
 }
 
+// A member reports its waits only twice a second. If it has failed or fallen silent, a wait may have lasted longer.
+static bool is_unfinished(const struct story *x, const struct step *s) {
+  for (const struct step *call = x->steps; call < x->end && !is_own(x, s); call++) {
+    bool lacks_report =
+        is(call->kind, "reply") ? doc_bool(call->doc, "lost", false) : is(call->kind, "silence") && is_running(x, call);
+    if (lacks_report && is(call->on, s->by) && s->start <= call->start + call->ms &&
+        call->start <= s->start + s->ms + LONG_WAIT_MS)
+      return true;
+  }
+  return false;
+}
+
 // Describes all steps like `s` in one sentence, if they have caused a noticeable part of the request's time.
 static void tell_wait(struct story *x, struct step *s) {
   double ms = 0, until = 0;
-  bool running = false;
+  bool running = false, unfinished = false;
   if (s->told || is(s->kind, "reply") || is(s->kind, "newData") || is(s->kind, "repeat")) return;
   for (const struct step *t = s; t < x->end; t++) {
     if (t->told || !is_like(s->doc, t)) continue;
@@ -132,6 +144,7 @@ static void tell_wait(struct story *x, struct step *s) {
     ms += doc_has(t->doc, "count") ? t->ms : BSON_MAX(t->start + t->ms - BSON_MAX(t->start, until), 0);
     if (!doc_has(t->doc, "count")) until = BSON_MAX(until, t->start + t->ms);
     running |= is_running(x, t);
+    unfinished |= is_unfinished(x, t);
   }
   bool is_fault = !strstr("other refresh replication catchUp lock session work", s->kind);
   bool is_long = ms >= LONG_WAIT_MS && ms >= x->ms / 10 && (is_fault || !flag(x, "awaits"));
@@ -141,7 +154,8 @@ static void tell_wait(struct story *x, struct step *s) {
   const struct wording *w = waits;
   while (w->kind && !is(w->kind, is(s->kind, "primary") && !*s->on ? "handover" : s->kind)) w++;
   const char *by = x->on_router && is_own(x, s) && !is(s->kind, "stoodStill") ? "The router" : s->by;
-  const char *values[] = {by, s->on, time_text(x, ms), doc_str(s->doc, "detail", ""), running ? "has " : ""};
+  const char *time = arena_printf(x->arena, "%s%s", unfinished ? "at least " : "", time_text(x, ms));
+  const char *values[] = {by, s->on, time, doc_str(s->doc, "detail", ""), running ? "has " : ""};
   SAY(x, "%s", fill(x->arena, w->text, "botdh", values));
   x->explained |= ms >= x->ms / 3;
 }

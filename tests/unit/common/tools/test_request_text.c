@@ -111,6 +111,15 @@ static const struct {
      "ms."},
     {"'ms':900,'command':'drop'", CALL("sh1-1", "sh1", 0, 900, "") "," INNER("ofLaterRelease", 900, ""),
      "sh1-1 waited 900 ms for a reason that the record does not name. The request succeeded after 900 ms."},
+    // The last notice of a member that dies or falls silent has only a part of the wait.
+    {"'ms':1003,'command':'find'",
+     CALL("sh1-1", "sh1", 0, 1000, LOST) "," INNER("criticalSection", 500, "") "," CALL("sh1-2", "sh1", 1000, 3, ""),
+     "sh1-1 held the request for at least 500 ms in the critical section, during a migration or a DDL command. The "
+     "connection to sh1-1 closed. The router retried on sh1-2. The request succeeded after 1.0 s."},
+    {"'running':true,'ms':2500,'command':'find'",
+     CALL("sh1-1", "sh1", 0, 2500, "'running':true,") "," INNER("lock", 500, "") "," OWN("silence", "sh1-1", 500, 2000,
+                                                                                         "'depth':1,'running':true,"),
+     "The request is still waiting. sh1-1 waited at least 500 ms for a lock. sh1-1 has sent nothing for 2.0 s."},
 };
 
 static const bson_t *request_of(size_t row) {
