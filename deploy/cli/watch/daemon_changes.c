@@ -176,6 +176,7 @@ static void report_state(struct daemon_changes *c, struct arena *a, const struct
   const char *state = d->removed ? "removed" : d->state, *text = state_text(a, c->picture, d, r, state);
   struct change_date date = c->has_reported ? date_of_change(c->picture, d, r, state) : (struct change_date){0};
   if (!text && r->is_silent && d == c->picture->observer && !is_down(state)) text = "responds to this command again.";
+  if (text && !c->has_reported) text = arena_printf(a, "%s It was already in this state when watch began.", text);
   if (text) print_daemon(c, a, d, state, text, date);
   // If a restart falls between two probes, only the process id reveals it.
   bool replaced = r->pid && d->pid && r->pid != d->pid;

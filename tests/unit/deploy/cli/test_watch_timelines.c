@@ -329,6 +329,15 @@ static void a_text_line_and_its_details_have_the_time_of_the_event(void **state)
                       "00:01:01  election   First.\n00:01:01             Second.\n");
 }
 
+static void an_earlier_failure_is_marked(void **state) {
+  begin_watch();
+  send_member("a1", DOWN);
+  transitions = transitions_new(picture, &json_output);
+  assert_parts(PRINTED(transitions_report(transitions, memory)), "a1 is unreachable. It was already in this state");
+  send_member("a2", DOWN);
+  assert_parts(PRINTED(transitions_report(transitions, memory)), "a2 is unreachable.|!already");
+}
+
 static void equal_stale_lines_are_counted(void **state) {
   begin_watch();
   incidents.out = &(struct output){0};
@@ -342,6 +351,7 @@ static void equal_stale_lines_are_counted(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(each_event_has_its_time_and_its_fields),
+      cmocka_unit_test(an_earlier_failure_is_marked),
       cmocka_unit_test(equal_stale_lines_are_counted),
       cmocka_unit_test(a_text_line_and_its_details_have_the_time_of_the_event),
   };
