@@ -99,7 +99,8 @@ void rollbacks_report(struct arena *a, const struct output *out, const struct pi
   reported->pid = d->pid;
   if (is_probe_failure(d->probed)) return;
   report_new_rollbacks(a, out, d, reported);
-  report_pending(a, out, p, d, reported);
+  // The launcher knows of a kill or a pause before the probe does.
+  if (!failure_text(d->state) || !strcmp(d->state, "cut off")) report_pending(a, out, p, d, reported);
 }
 
 // --- status ---
