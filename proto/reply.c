@@ -75,7 +75,6 @@ static int32_t first_bulk_error(const bson_t *reply) {
   return ERR_OperationFailed;
 }
 
-// Every request calls this, so it reads the reply only once.
 // The names of all fields that report write errors contain "Error". Every reply is checked, and this search of a short
 // reply costs a tenth of an iteration over its fields or of memmem().
 static bool may_report_error(const bson_t *reply) {
