@@ -121,16 +121,30 @@ static bool is_running(const struct story *x, const struct step *s) {
   return x->running && doc_bool(s->doc, "running", false);
 }
 
+static bool was_called(const struct story *x, const char *member) {
+  for (const struct step *s = x->steps; s < x->end; s++)
+    if (is_own(x, s) && is(s->kind, "reply") && is(s->on, member)) return true;
+  return false;
+}
+
 // A member reports its waits only twice a second. If it has failed or fallen silent, a wait may have lasted longer.
 static bool is_unfinished(const struct story *x, const struct step *s) {
   for (const struct step *call = x->steps; call < x->end && !is_own(x, s); call++) {
     bool lacks_report =
         is(call->kind, "reply") ? doc_bool(call->doc, "lost", false) : is(call->kind, "silence") && is_running(x, call);
-    if (lacks_report && is(call->on, s->by) && s->start <= call->start + call->ms &&
+    // The report of a member that the request has not called itself comes through another member.
+    bool carries_report = is(call->on, s->by) || (is_own(x, call) && !was_called(x, s->by));
+    if (lacks_report && carries_report && s->start <= call->start + call->ms &&
         call->start <= s->start + s->ms + LONG_WAIT_MS)
       return true;
   }
   return false;
+}
+
+// The detail of a hold or of internal work says what was awaited, so steps with different details need separate sentences.
+static bool shares_sentence(const struct step *a, const struct step *b) {
+  bool detail_matters = is(a->kind, "hold") || is(a->kind, "work");
+  return is_like(a->doc, b) && (!detail_matters || is(doc_str(a->doc, "detail", ""), doc_str(b->doc, "detail", "")));
 }
 
 // Describes all steps like `s` in one sentence, if they have caused a noticeable part of the request's time.
@@ -139,7 +153,7 @@ static void tell_wait(struct story *x, struct step *s) {
   bool running = false, unfinished = false;
   if (s->told || is(s->kind, "reply") || is(s->kind, "newData") || is(s->kind, "repeat")) return;
   for (const struct step *t = s; t < x->end; t++) {
-    if (t->told || !is_like(s->doc, t)) continue;
+    if (t->told || !shares_sentence(s, t)) continue;
     // The steps of parallel calls overlap. A merged step has no end, because its time is a sum.
     ms += doc_has(t->doc, "count") ? t->ms : BSON_MAX(t->start + t->ms - BSON_MAX(t->start, until), 0);
     if (!doc_has(t->doc, "count")) until = BSON_MAX(until, t->start + t->ms);
@@ -150,7 +164,7 @@ static void tell_wait(struct story *x, struct step *s) {
   bool is_long = ms >= LONG_WAIT_MS && ms >= x->ms / 10 && (is_fault || !flag(x, "awaits"));
 
   if (!is_long && !is_cause(x, s) && !(is_fault && (running || x->text.len == x->opening))) return;
-  for (struct step *t = s; t < x->end; t++) t->told |= is_like(s->doc, t);
+  for (struct step *t = s; t < x->end; t++) t->told |= shares_sentence(s, t);
   const struct wording *w = waits;
   while (w->kind && !is(w->kind, is(s->kind, "primary") && !*s->on ? "handover" : s->kind)) w++;
   const char *by = x->on_router && is_own(x, s) && !is(s->kind, "stoodStill") ? "The router" : s->by;

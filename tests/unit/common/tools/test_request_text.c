@@ -120,6 +120,22 @@ static const struct {
      CALL("sh1-1", "sh1", 0, 2500, "'running':true,") "," INNER("lock", 500, "") "," OWN("silence", "sh1-1", 500, 2000,
                                                                                          "'depth':1,'running':true,"),
      "The request is still waiting. sh1-1 waited at least 500 ms for a lock. sh1-1 has sent nothing for 2.0 s."},
+    // The config server passes on the reports of a migration's donor.
+    {"'clientLeft':true,'ms':800,'command':'moveRange'",
+     CALL("cfg-1", "config", 0, 800, LOST) "," INNER("stall", 500, ""),
+     "cfg-1 had not replied after 800 ms. sh1-1 held the request for at least 500 ms because of 'shardlet stall'. "
+     "The request ended after 800 ms, but its connection had closed, so the client got no reply. "
+     "The record does not show whether the command took effect."},
+    // `shardlet release --next` has moved the hold to another step.
+    {"'running':true,'ms':3000,'command':'moveRange'",
+     OWN("hold", "", 0, 1000, "'detail':'cloning',") "," OWN("hold", "", 1000, 2000,
+                                                             "'detail':'caught-up','running':true,"),
+     "The request is still waiting. The router held the request for 1.0 s at a hold or a fail point (cloning). "
+     "The router has held the request for 2.0 s at a hold or a fail point (caught-up)."},
+    {"'ms':3000,'command':'moveRange'",
+     INNER("work", 3000, "'detail':'the end of the migration',") "," INNER("work", 2000, "'detail':'a checkpoint',"),
+     "sh1-1 waited 3.0 s for the end of the migration. sh1-1 waited 2.0 s for a checkpoint. "
+     "The request succeeded after 3.0 s."},
 };
 
 static const bson_t *request_of(size_t row) {
