@@ -327,8 +327,8 @@ export class Wording {
     if (!comeback) return undefined;
     const { discarded, rollback, facts, refused } = comeback;
     const refusal = refused && `${this.name(refused.host)} refused its ${refused.from ? entriesText(refused.from, refused.to) : 'heartbeat'}, because term ${refused.ofTerm} was over.`;
-    // An earlier process of the member may have discarded entries, and so does a full copy.
-    const isIntact = facts.some(f => f.kind === 'first_append') && !facts.some(f => f.kind === 'snapshot') && facts[0].lastTerm <= (this.e.old?.term ?? 0);
+    // An earlier process of the member may have discarded entries, and so do a full copy and a lost directory.
+    const isIntact = facts.some(f => f.kind === 'first_append') && !facts.some(f => f.kind === 'snapshot') && facts[0].lastTerm === this.e.old?.term;
     if (!discarded.length) return isIntact ? [`${this.old} had nothing to discard.`, join(`The log of ${this.next} contains all its entries.`, refusal)] : undefined;
     const entries = entriesText(Math.min(...discarded.map(f => f.from)), Math.max(...discarded.map(f => f.to)));
     if (rollback) {

@@ -220,6 +220,11 @@ test('a return without a record is unknown', () => {
   says(storyAfter(three.filter(e => e.host !== host || e.type !== 'history'), 2), /No record shows a return of sh1-1 in term 3/);
 });
 
+test('a member that returns without its data proves nothing about its former log', () => {
+  const emptied = three.map(e => (e.type === 'history' ? { ...e, records: e.records.map(r => (r.kind === 'started' ? { ...r, last: 0, lastTerm: 0 } : r)) } : e));
+  assert.doesNotMatch(textOf(storyAfter(emptied, 2)), /nothing to discard/);
+});
+
 test('a phone has room for the label of the winner’s band', () => {
   assert.ok(layOut(storyAfter(three, 2), 2, FRAMES[1], measure).labels.some(label => ['elected', 'won'].includes(label.lines[0]) && label.kind === 'on candidate'));
 });
