@@ -76,8 +76,17 @@ static const bson_t *ask(struct operation *op, struct plain_set *s, const char *
 static bool call_member(struct operation *op, void *set, const char *id, bool is_router,
                         const struct remote_command *command, const bson_t **reply, struct error *err) {
   struct plain_set *s = set;
-  return connections_call(op, command->probe ? &s->probes : &s->connections, plain_set_address(s, id), command, reply,
-                          err);
+  struct error ignored;
+  const char *address = plain_set_address(s, id);
+  if (connections_call(op, command->probe ? &s->probes : &s->connections, address, command, reply, err)) return true;
+  if (err->code != ERR_AuthenticationFailed || !doc_has(command->body, "replSetGetStatus")) return false;
+  // A member without data has no users either. hello needs no login, and it shows that the configuration is missing.
+  const bson_t *hello = ask(op, s, address, "hello", command->timeout_ms, &ignored);
+  if (!hello || !doc_bool(hello, "isreplicaset", false)) return false;
+  bson_t *status = arena_bson(op->arena);
+  BCON_APPEND(status, "ok", BCON_DOUBLE(0), "code", BCON_INT32(ERR_NotYetInitialized));
+  *reply = status;
+  return error_set(err, ERR_NotYetInitialized, "%s has no replica set configuration", id);
 }
 
 static void forward_event(void *set, const char *type, const bson_t *fields) {

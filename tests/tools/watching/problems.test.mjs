@@ -222,6 +222,20 @@ test('the remedies work with a login and TLS, and they leave the end of a drain 
   assert.match(await paste(finish, env), /sh1 was removed/);
 });
 
+test('a client sees the lost majority of a plain set, although the emptied members reject its login', longOnly(), async t => {
+  const data = path.join(work, 'plain'), port = await reservePorts(3), env = { MONGO_INITDB_ROOT_USERNAME: 'ann', MONGO_INITDB_ROOT_PASSWORD: 'secret' };
+  const run = (...words) => expectExit(0, [...words, '--data', data], env), site = { args: ['--uri', `mongodb://ann:secret@127.0.0.1:${port}/`] };
+  await run('up', '--detach', '--with', process.pid, '--port', port, '--shards', 0, '--members', 3, '--auth');
+  t.after(() => run('down'));
+  await until(async () => JSON.parse(await run('status', '--json')).members.every(m => /primary|secondary/.test(m.state)));
+  for (const name of ['rs0-2', 'rs0-3']) await run('kill', name);
+  for (const name of ['rs0-2', 'rs0-3']) fs.rmSync(path.join(data, name), { recursive: true });
+  await run('revive');
+  await paste(`echo secret | ${(await problem(t, site, 'lost majority')).commands[0]}`, env);
+  await until(async () => JSON.parse(await run('status', '--json')).members.filter(m => m.state === 'secondary').length === 2);
+  await noProblem(t, site);
+});
+
 test('remove-shard points to status when the drain does not advance', longOnly(), async t => {
   const cluster = await launchCluster(), client = new MongoClient(cluster.uri);
   t.after(() => client.close().finally(() => cluster.stop()));
