@@ -27,6 +27,7 @@ test('the verdict alone decides what the page says about an election', () => {
     ['partitioned', {}, /sh1 cannot elect.*no electable member can reach/],
     ['no majority', { voters: 2 }, /shardlet-sh1a is unreachable.*only 1 of the 2 members/],
     ['no majority', { missing: [...'abc'].map(letter => `shardlet-sh1${letter}`) }, /none of the 3 members/],
+    ['no majority', { emptied: ['sh1-2'] }, /sh1-2 has no data and cannot vote.*only 1 of the 3 members/],
     ['no majority', { minorityPrimary: 'shardlet-sh1b' }, /lost its majority.*shardlet-sh1b will step down/],
     ['mismatched', { mismatch: 'It is empty' }, /cannot use sh1.*It is empty/],
     ['no write majority', { primary: 'shardlet-sh1b' }, /arbiter does not count for a write concern/],

@@ -60,13 +60,14 @@ export function setCutSentences(moment, set) {
 }
 
 /** @param {Verdict} verdict */
-function electionText({ condition, members, voters, missing, ineligible }) {
+function electionText({ condition, members, voters, missing, ineligible, emptied = [] }) {
   if (condition === 'electing') return 'Enough members are running for an election.';
   if (ineligible) return `A freeze, fsyncLock, maintenance mode, a full disk or a shutdown keeps ${listText(ineligible)} from being elected.`;
   if (condition === 'no candidate') return 'No remaining member can become primary, because each has priority 0 or is an arbiter.';
   if (condition === 'partitioned') return 'An election needs a majority, but no electable member can reach one that would elect it.';
   if (members === 1) return 'No other member can replace it.';
-  return `An election needs a majority, but ${voters > missing.length ? `only ${voters - missing.length}` : 'none'} of the ${voters} members can vote.`;
+  const able = voters - missing.length - emptied.length, empty = emptied.length ? `${listText(emptied)} ${emptied.length > 1 ? 'have' : 'has'} no data and cannot vote. ` : '';
+  return `${empty}An election needs a majority, but ${able > 0 ? `only ${able}` : 'none'} of the ${voters} members can vote.`;
 }
 
 /** Returns true if the unresponsive members could have elected a primary among themselves. @param {Moment} moment @param {string} set */

@@ -76,10 +76,10 @@ export class Wording {
     return cause === 'restart' ? ['restarted', 'restarted'] : ['lost its role', 'deposed'];
   }
 
-  /** Names the other members that were away when the outage began. */
+  /** Names the other members that were away when the outage began, unless they returned at once. */
   absentees() {
-    const { hosts, lives, old, fault } = this.e;
-    const away = hosts.filter(host => host !== old?.host && lives.get(host)?.wasAway(fault));
+    const { hosts, lives, old, fault, next, end = next?.t ?? Infinity } = this.e, later = Math.min(fault + 1000, (fault + end) / 2);
+    const away = hosts.filter(host => host !== old?.host && [fault, later].every(t => lives.get(host)?.wasAway(t)));
     return away.length ? `${this.names(away)} ${away.length > 1 ? 'were' : 'was'} not responding.` : '';
   }
 

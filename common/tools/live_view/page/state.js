@@ -15,7 +15,7 @@
  * @typedef {{fault: string, from?: string, endsAtMs: number}} Timer
  * @typedef {{condition: 'mismatched' | 'no majority' | 'no candidate' | 'partitioned' | 'electing' | 'stalled' | 'locked' | 'disk full' | 'no write majority' | 'writable',
  *   canElect: boolean, members: number, voters: number, missing: string[], majorityAwaits: string[], indexAwaits: string[], primary?: string,
- *   minorityPrimary?: string, mismatch?: string, ineligible?: string[], detached?: string[], lowDiskSpace?: string[],
+ *   minorityPrimary?: string, mismatch?: string, emptied?: string[], ineligible?: string[], detached?: string[], lowDiskSpace?: string[],
  *   unreachedPrimaries?: string[], hasMajorityPoint?: boolean,
  *   majorityReads?: {ageSeconds: number, waitsFor: {name: string, cause: string}[], historyExhausted?: boolean},
  *   lostLinks?: {name: string, peers: string[], oneWay?: boolean}[]}} Verdict common/tools/control/health.h defines the fields.

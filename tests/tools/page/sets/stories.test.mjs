@@ -141,6 +141,14 @@ test('only a member that has asked for votes has a failed pre-vote', () => {
   assert.equal(story.steps[1].says[1], 'b notices the silence after 1,200 ms. b has priority 0, so it does not stand.');
 });
 
+test('a member that returns just after the fault is not called absent', () => {
+  const probe = (ms, role) => ({ type: 'member', at: 1e6 + ms, set: 'rs0', host: 'c', name: 'c', role });
+  const paused = scripted([...elected(0, 'a', 2), [2500, 'b', 'timeout', 2, 'candidate', { peer: 'a', reason: 'silence', silenceMs: 1500 }],
+    [4000, 'a', 'stood_still', 2, 'primary', { ms: 3000 }], [4001, 'b', 'following', 2, 'follower', { peer: 'a' }]]);
+  const reasons = [1100, 4500].map(back => storiesIn([...paused, probe(500, 'unreachable'), probe(back, 'starting')]).at(-1).headline[1]);
+  assert.deepEqual(reasons, ['', 'c was not responding.']);
+});
+
 test('a member keeps the launcher’s name when it gets another _id', () => {
   const renamed = three.map(e => (e.type === 'member' && e.name === 'sh1-1' ? { ...e, name: 'sh1-4' } : e));
   assert.equal(storyAfter(renamed, 2).mark, 'sh1-1 killed');
