@@ -183,7 +183,8 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   if (v.primary && v.primary->source == s->primary && s->primary->term == s->term) s->lost_majority = false;
   report_outage(t, a, s, set, &v);
   if (!is_hearsay(primary)) majority_reads_report(a, t->out, &v, set, &s->reads);
-  if (!primary) return;
+  // The launcher may have announced the end of a primary that its last status still lists.
+  if (!primary || (is_hearsay(primary) && daemon_changes_are_ahead(t->daemons, set))) return;
   bool terms_known = s->term && !failure_text(primary->probed);
   bool is_new = terms_known ? primary->term > s->term : primary != s->primary;
   if (is_new && !waits_for_cause(s, primary)) report_election(t, a, s, primary);

@@ -150,6 +150,12 @@ static const struct step timelines[][12] = {
     {{10300, "a1", DOWN, "a1"},
      {10500, ANNOUNCE("killed", "a0", 10250), "a0 was killed. It was the primary of sh1."},
      {10600, PROCESS("a0", "killed", 0), "{at:10250,event:outage,reportedAt:10600|condition:nomajority"}},
+    // The launcher's last status still lists a winner that was killed at once.
+    {{10100, "a0", "'role':'secondary'", "a0 is no longer the primary"},
+     {10300, ANNOUNCE("killed", "a1", 10150), "a1 was killed."},
+     {10400, "a1", DOWN},
+     {11000, PROCESS("a1", "primary", 7)},
+     {11100, PROCESS("a1", "killed", 0)}},
     // Delayed members and old majority reads
     {{10100, "a1", DELAYED, "event:delayed,name:a1,set:sh1,secondaryDelaySecs:60}|apply writes 60 s late"},
      {13000, "a1", DELAYED ",'lag':64"},
