@@ -342,10 +342,12 @@ static void add_for_set_of(const struct roster *r, size_t index, struct bson_arr
 }
 
 static void add_death(const struct roster *r, const struct roster_daemon *d, struct bson_array *list) {
+  const char *remedy =
+      d->retired ? "It no longer belongs to the cluster, but 'shardlet status' exits with 1 until you start it again:"
+                 : "'shardlet logs' shows its last lines. To start it again, run:";
   add(r->arena, list,
       &(struct problem){"died", d->set, d->name,
-                        .summary = arena_printf(r->arena, "%s has died unexpectedly.", d->name),
-                        .remedy = "'shardlet logs' shows its last lines. To start it again, run:",
+                        .summary = arena_printf(r->arena, "%s has died unexpectedly.", d->name), .remedy = remedy,
                         .command = user_shardlet_command(r, "revive", d->name)});
 }
 
@@ -354,7 +356,7 @@ const bson_t *problems_find(const struct roster *r) {
   bson_t row;
   for (size_t i = 0; i < r->all.n; i++) {
     const struct roster_daemon *d = r->all.items[i];
-    if (d->died && !d->retired) add_death(r, d, &list);
+    if (d->died) add_death(r, d, &list);
     add_for_set_of(r, i, &list);
     // A primary without a majority may have a successor, whose balancer knows better.
     if (!doc_has(d->faults, "balancerObstacles") || health_judge(r, d->set).primary != d) continue;

@@ -71,6 +71,23 @@ static void add_daemon_notes(struct arena *a, const struct picture *p, struct bs
   }
 }
 
+// Names the injected cuts within a set, which `status` shows in its table. A cut belongs to the member with more cuts.
+static void add_cut_notes(struct arena *a, const struct picture *p, const char *set, struct bson_array *notes) {
+  struct roster *r = picture_roster(a, p, set);
+  r->all = roster_set(r, set);
+  for (size_t i = 0; i < r->all.n; i++) {
+    struct lost_links group = {.member = r->all.items[i]};
+    size_t cuts = roster_cut_from(r, group.member).n;
+    for (size_t k = 0; cuts && k < r->all.n; k++) {
+      struct roster_daemon *peer = r->all.items[k];
+      size_t peer_cuts = roster_cut_from(r, peer).n;
+      if (r->is_cut(group.member, peer) && (cuts > peer_cuts || (cuts == peer_cuts && i < k)))
+        daemon_list_add(a, &group.peers, peer);
+    }
+    if (group.peers.n) bson_array_add_str(notes, link_group_text(a, &group));
+  }
+}
+
 static void add_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
   for (size_t i = 0; i < p->n; i++) {
     const char *route = p->daemons[i]->is_router ? router_route_text(a, p, p->daemons[i]) : NULL;
@@ -78,6 +95,7 @@ static void add_notes(struct arena *a, const struct picture *p, struct bson_arra
     if (!picture_starts_set(p, i)) continue;
     const char *outage = set_outage_text(a, p, p->daemons[i]->set);
     if (outage) bson_array_add_str(notes, outage);
+    if (picture_may_miss_sets(p, p->daemons[i]->set)) add_cut_notes(a, p, p->daemons[i]->set, notes);
     client_waits_add_notes(a, p, p->daemons[i]->set, notes);
   }
 }

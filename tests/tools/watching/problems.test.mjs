@@ -255,3 +255,19 @@ test('the launcher and its router name a daemon that has died', async t => {
   await paste(found.commands[0], { SHARDLET_CLUSTER: data });
   await noProblem(t, local, 'Status');
 });
+
+test('the verdict names a cut within a set, and status names a removed member that has died', async t => {
+  const cluster = await launchCluster({ members: 3 });
+  t.after(() => cluster.stop());
+  const local = { args: ['--data', cluster.data] }, page = await openPage(t, cluster.port), members = await cluster.status();
+  const { name } = members.find(m => m.set === 'sh1' && m.state === 'secondary');
+  await expectExit(0, ['cut', name, '--from', 'sh1', ...local.args]);
+  const { notes } = await page.event('verdict', e => e.notes.some(note => note.endsWith('and they cannot reach it.')));
+  assert.deepEqual(notes.filter(note => note.includes('cannot reach')).map(note => note.split(' ')[0]), [name]);
+  await cluster.removeShard('sh2');
+  killProcess(members.find(m => m.name === 'sh2-1').pid);
+  const found = await problem(t, local, 'died', 'Status');
+  assert.match(found.text, /^sh2-1 has died unexpectedly\. It no longer belongs to the cluster/);
+  await paste(found.commands[0], { SHARDLET_CLUSTER: cluster.data });
+  await expectExit(0, ['status', ...local.args]);
+});
