@@ -41,6 +41,8 @@ export class Wording {
     this.lostMajority = e.facts.some(f => f.kind === 'stepped_down' && f.host === e.old?.host && f.oldTerm === e.old.term && f.reason === 'no_majority');
     this.hasRollbacks = e.recording.readings.some(r => r.rollbacks);
     this.isRealistic = e.recording.readings.some(r => r.failoverTimeMs);
+    /** A removed member can keep asking for votes, which explains nothing. */
+    this.memberRounds = e.rounds.filter(r => e.config.some(m => m.host === r.host));
     /** The member that was asked to take over. */
     this.successor = e.trigger?.kind === 'transfer' ? e.trigger.peer : e.trigger?.host;
     this.isSmooth = e.cause === 'handover' && this.successor === e.next?.host && e.next?.term === (e.old?.term ?? 0) + 1 && !e.rounds.some(r => r.ballots[0].preVote);
@@ -209,7 +211,7 @@ export class Wording {
   refusals(from, to) {
     // Without the winner's record, any answer may have come after the election.
     const texts = new Map(), { next } = this.e, isInTime = (/** @type {Reply} */ r) => !next || (!!next.won && r.t <= next.t);
-    for (const round of this.e.rounds.filter(r => r.t >= from && r.t < to)) {
+    for (const round of this.memberRounds.filter(r => r.t >= from && r.t < to)) {
       for (const { peer, answer } of refusalsOf(round).filter(isInTime)) {
         const reason = refusalReasons[answer?.reason]?.(this.name(round.host));
         if (!texts.has(answer?.reason)) texts.set(answer?.reason, `${this.name(peer)} refused ${this.name(round.host)}${reason ? `, because ${reason}` : ' for an unknown reason'}.`);
@@ -220,7 +222,7 @@ export class Wording {
 
   /** @returns {Passage} */
   election() {
-    const { next, rounds, final, asked, voters } = this.e, failed = rounds.filter(r => r !== final && r.t >= asked);
+    const { next, rounds, final, asked, voters } = this.e, failed = this.memberRounds.filter(r => r !== final && r.t >= asked);
     const withheld = this.withheld(), abstains = withheld?.text;
     const unanswered = failed.length > 0 && failed.every(r => !refusalsOf(r).length && r.ballots.every(b => b.preVote && b.recorded && b.replies.filter(x => wasCounted(b, x)).length + 1 < majorityOf(voters)));
     if (!next) {
@@ -270,7 +272,7 @@ export class Wording {
     const discarded = comeback.discarded.reduce((sum, f) => sum + f.to - f.from + 1, 0), caughtUp = comeback.facts.some(f => f.kind === 'caught_up');
     const [woke] = comeback.facts, learns = woke.kind !== 'started' || woke.term < next.term;
     const rest = [learns ? `learns of term ${next.term}` : `follows ${this.next}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
-    if (comeback.restarted) return [`${this.old} returns as a secondary`, `It ${listText(['restarts', ...rest])}.`];
+    if (comeback.restarted) return [`${this.old} returns as a secondary`, `It ${listText([woke.kind === 'started' && !woke.last ? 'restarts without its data' : 'restarts', ...rest])}.`];
     if (woke.kind === 'stood_still' && woke.role === 'primary') return [`${this.old} runs again and steps down`, `It still considers itself primary. Then it ${listText(rest)}.`];
     return [`${this.old} follows ${this.next}`, join(this.lostMajority && 'It had stepped down without a majority.', `It ${listText(rest)}.`)];
   }

@@ -101,6 +101,7 @@ const refused = (f, name, peer, why) => f.during({ kind: 'vote_answered', name, 
 const isStored = (f, index) => !f.won || (f.won.last >= numberOf(index) && f.won.lastTerm >= f.term);
 
 const comebackParts = compile([
+  ['restarts without its data', f => f.truth.find({ kind: 'started', name: f.old.name, last: 0 }, f.old.at).length],
   ['restarts', f => f.truth.changes.some(c => c.name === f.old.name && c.what === 'started' && c.at > f.old.at && c.at < f.afterwards({ kind: 'following' }).at(-1).at)],
   [`learns of term ${N}`, (f, term) => numberOf(term) === f.won.term && f.afterwards({}).length],
   [`follows ${NAME}`, (f, peer) => f.afterwards({ kind: 'following', peer }).length],

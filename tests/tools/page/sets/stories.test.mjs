@@ -149,6 +149,14 @@ test('a member that returns just after the fault is not called absent', () => {
   assert.deepEqual(reasons, ['', 'c was not responding.']);
 });
 
+test('the refusal of a removed member does not explain an outage', () => {
+  const vote = { forTerm: 3, preVote: true };
+  const story = storyAfter(scripted([...elected(0, 'a', 2), [2500, 'b', 'timeout', 2, 'candidate', { peer: 'a', reason: 'silence', silenceMs: 1500 }],
+    [2501, 'b', 'vote_requested', 2, 'candidate', { peer: 'c', ...vote }], [2600, 'd', 'vote_requested', 2, 'candidate', { peer: 'b', ...vote }],
+    [2601, 'b', 'vote_answered', 2, 'candidate', { peer: 'd', ...vote, granted: false, reason: 'older_log' }], [3000, 'a', 'started', 2, 'follower']]), 2);
+  assert.equal(story.steps[2].says[1], 'Too few members answer, and a candidate needs 2 of 3 votes.');
+});
+
 test('a member keeps the launcher’s name when it gets another _id', () => {
   const renamed = three.map(e => (e.type === 'member' && e.name === 'sh1-1' ? { ...e, name: 'sh1-4' } : e));
   assert.equal(storyAfter(renamed, 2).mark, 'sh1-1 killed');
@@ -231,6 +239,7 @@ test('a return without a record is unknown', () => {
 test('a member that returns without its data proves nothing about its former log', () => {
   const emptied = three.map(e => (e.type === 'history' ? { ...e, records: e.records.map(r => (r.kind === 'started' ? { ...r, last: 0, lastTerm: 0 } : r)) } : e));
   assert.doesNotMatch(textOf(storyAfter(emptied, 2)), /nothing to discard/);
+  says(storyAfter(emptied, 2), /It restarts without its data, /);
 });
 
 test('a phone has room for the label of the winner’s band', () => {
