@@ -230,7 +230,9 @@ export function episodesOf(recording) {
     const known = primaries[i - 1], between = facts.filter(f => f.t >= (known?.t ?? -Infinity) && f.t <= (next?.t ?? Infinity));
     // Entries of a term without a known leader show that the records have missed a primary.
     const isMissed = (/** @type {number} */ term) => term > known.term && term < (next?.term ?? Infinity) && !reigns.some(r => r.term === term);
-    const old = known && !entryTerms.some(isMissed) ? known : undefined, happened = next ? !!old || !!next.won : old && isOver(survey, old, between);
+    // Without the winner's record, a term that has left no record can have had a primary too.
+    const hasGap = known && next && !next.won && next.term > known.term + 1 && !facts.some(f => f.term > known.term && f.term < next.term);
+    const old = known && !hasGap && !entryTerms.some(isMissed) ? known : undefined, happened = next ? !!old || !!next.won : old && isOver(survey, old, between);
     const onset = happened ? onsetOf({ recording, lives, facts: between, old, next }) : undefined;
     if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))).filter(d => !onset || (d.end ?? 0) < onset.heard));
     if (onset) outlines.push({ kind: next ? 'failover' : 'outage', old, next, ...onset });

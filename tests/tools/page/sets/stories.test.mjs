@@ -157,6 +157,11 @@ test('the refusal of a removed member does not explain an outage', () => {
   assert.equal(story.steps[2].says[1], 'Too few members answer, and a candidate needs 2 of 3 votes.');
 });
 
+test('a term without any record can have had another primary', () => {
+  const successorIn = term => storyAfter(scripted([...elected(0, 'a', 2), [3000, 'a', 'following', term, 'follower', { peer: 'b' }]]), 2)?.headline[0];
+  assert.deepEqual([3, 4].map(successorIn), ['a lost its role, and b was elected', undefined]);
+});
+
 test('a member keeps the launcher’s name when it gets another _id', () => {
   const renamed = three.map(e => (e.type === 'member' && e.name === 'sh1-1' ? { ...e, name: 'sh1-4' } : e));
   assert.equal(storyAfter(renamed, 2).mark, 'sh1-1 killed');
