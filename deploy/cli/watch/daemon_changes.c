@@ -176,6 +176,10 @@ static void report_state(struct daemon_changes *c, struct arena *a, const struct
   const char *state = d->removed ? "removed" : d->state, *text = state_text(a, c->picture, d, r, state);
   struct change_date date = c->has_reported ? date_of_change(c->picture, d, r, state) : (struct change_date){0};
   if (!text && r->is_silent && d == c->picture->observer && !is_down(state)) text = "responds to this command again.";
+  // Another router reports this failure only after `watch` has moved to it.
+  int64_t late_ms = (date.at_ms ? date.at_ms : clock_wall_ms()) - r->changed_ms;
+  if (text && r->is_silent && is_down(state) && late_ms > 0)
+    text = arena_printf(a, "%s This command had lost it %s earlier.", text, duration_text(a, late_ms));
   if (text && !c->has_reported) text = arena_printf(a, "%s It was already in this state when watch began.", text);
   if (text) print_daemon(c, a, d, state, text, date);
   // If a restart falls between two probes, only the process id reveals it.

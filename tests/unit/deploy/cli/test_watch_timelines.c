@@ -347,6 +347,14 @@ static void an_earlier_failure_is_marked(void **state) {
   assert_parts(PRINTED(transitions_report(transitions, memory)), "a2 is unreachable.|!already");
 }
 
+static void a_lost_router_has_failed_before_its_line(void **state) {
+  begin_watch();
+  (void)PRINTED(transitions_lose_router(transitions, "r0", "unresponsive", now_ms));
+  now_ms += 2500;
+  send_router("r0", DOWN);
+  assert_parts(PRINTED(transitions_report(transitions, memory)), "This command had lost it 2.5 s earlier.");
+}
+
 static void equal_stale_lines_are_counted(void **state) {
   begin_watch();
   incidents.out = &(struct output){0};
@@ -361,6 +369,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(each_event_has_its_time_and_its_fields),
       cmocka_unit_test(an_earlier_failure_is_marked),
+      cmocka_unit_test(a_lost_router_has_failed_before_its_line),
       cmocka_unit_test(equal_stale_lines_are_counted),
       cmocka_unit_test(a_text_line_and_its_details_have_the_time_of_the_event),
   };
