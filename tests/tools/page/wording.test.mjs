@@ -92,6 +92,12 @@ test('a second fault of a failed member has its own line, and a known cause repl
   }
 });
 
+test('a failure that the router has noticed late says that its time is only a bound', () => {
+  const newsAfter = answered => pageAfter(probe('sh1', 'a', 'unreachable', { answered })).news;
+  assert.match(newsAfter(100), /its last reply, and it failed up to 1.9 s later/);
+  assert.equal(newsAfter(1700), 'shardlet-sh1a is unreachable.');
+});
+
 test('a short lag raises no alarm', () => {
   assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 4 })).text, /All members are healthy/);
   assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 5 })).text, /^shardlet-sh1b lags by 5 s/);

@@ -6,7 +6,7 @@ import { delayText, lagText, reportedFaults } from './injected.js';
 import { wasRetried, writersOf } from './operations.js';
 import { rollbackNews } from './rollbacks.js';
 import { daemonsOf, duration, faultText, isAway, many, outageText, rangeText, rejectionText, setText, shardsOf, shell } from './words.js';
-/** @import { Event, Moment, News, Request } from './state.js' */
+/** @import { Event, Fault, Moment, News, Request } from './state.js' */
 
 /** @type {Record<string, string>} */
 const reshardingPhases = {
@@ -75,6 +75,10 @@ const repeatMs = 10000;
 /** Adds a line, or replaces the line that has the same id. @param {News[]} news @param {News} line */
 const withLine = (news, line) => [line, ...news.filter(n => n.id !== line.id)].sort((a, b) => b.at - a.at);
 
+/** Qualifies the time of a failure that the router has noticed late. A silence does begin with the last reply. @param {Fault} fault */
+const latenessText = ({ id, at, exact, role }) => (exact || role === 'unresponsive' || id - at < 1000 ? ''
+  : ` The time is that of its last reply, and it failed up to ${duration(id - at)} later.`);
+
 /** A failure has one line, which is rewritten when the cause or the duration becomes known. A further fault gets another line. @param {Moment} before @param {Moment} after @param {number} at */
 function memberNews(before, after, at) {
   let { news } = after;
@@ -83,7 +87,7 @@ function memberNews(before, after, at) {
     news = rollbackNews(after, was, m, at).reduce(withLine, news);
     if (!was || m.role === 'unknown') continue;
     if (m.fault && (m.role !== was.role || m.fault !== was.fault)) {
-      const text = `${m.name} ${faultText[m.fault.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`, failover = m.fault.term ? m.set : undefined;
+      const text = `${m.name} ${faultText[m.fault.role]}. ${outageText(m)}`.trim() + latenessText(m.fault), id = `${m.name} ${m.fault.id}`, failover = m.fault.term ? m.set : undefined;
       if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.fault.role}`, bad: true, failover });
       if (m.role !== was.role && m.role !== m.fault.role) news = withLine(news, lineAt(at, `${m.name} ${faultText[m.role]}.`, `${m.name} ${m.role}`, true));
     }
