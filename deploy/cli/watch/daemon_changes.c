@@ -240,8 +240,12 @@ void daemon_changes_take_launcher_event(struct daemon_changes *c, const bson_t *
   }
   // A shutdown that takes too long ends with SIGKILL, but its event is "stopped".
   if (!strcmp(state, r->state) || (!strcmp(state, "ended") && !strcmp(r->state, "killed"))) return;
-  const char *text = change_text(a, d, r->state, state);
+  // While `watch` has no router, the member can lose its role unnoticed, so this failure may not cause the next election.
+  const struct daemon_state *observer = c->picture->observer;
+  bool is_stale = !picture_is_complete(c->picture) || (observer && reported_daemon(c, observer)->is_silent);
+  const char *text = change_text(a, d, is_stale && !strcmp(r->state, "primary") ? "other" : r->state, state);
   if (text) print_daemon(c, a, d, state, text, (struct change_date){at_ms});
+  if (is_stale) r->failed_ms = 0;
   r->state = state;
   r->unconfirmed = CONFIRMING_REPORTS;
 }

@@ -351,6 +351,8 @@ static void a_lost_router_has_failed_before_its_line(void **state) {
   begin_watch();
   (void)PRINTED(transitions_lose_router(transitions, "r0", "unresponsive", now_ms));
   now_ms += 2500;
+  const bson_t *kill = JSON("{'event':'killed','name':'a0','at':12000}");
+  assert_parts(PRINTED(transitions_take_launcher_event(transitions, kill)), "a0 was killed.|!the primary");
   send_router("r0", DOWN);
   assert_parts(PRINTED(transitions_report(transitions, memory)), "This command had lost it 2.5 s earlier.");
 }
