@@ -8,6 +8,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/base/clock.h"
+
 enum { TAIL_LINES = 12, DISK_BYTES = 512 << 20, PATH_BYTES = 400 };
 
 static const char *path_of(const struct process *p, const char *suffix, char path[PATH_BYTES]) {
@@ -32,6 +34,10 @@ void host_erase_data(const struct process *p) {
   char command[2 * PATH_BYTES], path[PATH_BYTES];
   (void)snprintf(command, sizeof command, "find '%s' -mindepth 1 -delete", path_of(p, "", path));
   (void)!system(command);
+}
+
+int64_t host_latest_wall_ms(void) {
+  return clock_wall_ms();
 }
 
 bool host_mount_disk(const struct process *p) {

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/clock.h"
 #include "tests/chaos/client.h"
+#include "tests/chaos/host.h"
 
 enum { PRINTED_PER_KIND = 3, ID_DIGITS = 6 };
 
@@ -212,7 +212,7 @@ void model_check(struct actor *a, struct collection *c, struct selection s, cons
   }
   int first = s.owner == EVERY_OWNER ? 0 : s.owner * NUMBERS_PER_OWNER;
   int end = s.owner == EVERY_OWNER ? NUMBERS : first + NUMBERS_PER_OWNER;
-  int64_t now = clock_wall_ms();
+  int64_t now = host_latest_wall_ms();
   for (int number = first; number < end; number++) {
     struct document *d = &c->documents[number];
     bool may_have_expired = d->expires_ms && d->expires_ms <= now;

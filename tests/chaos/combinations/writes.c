@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "tests/chaos/combinations/operations.h"
+#include "tests/chaos/host.h"
 
 enum { BATCH = 6, LONGEST_LEASE_MS = 1500 };
 
@@ -261,7 +262,7 @@ static void renew(struct actor *a, struct collection *c, int number) {
   struct change change = change_write(a, c, number);
   const char *command = write_command(a, &change, exact_filter(a, c, number));
   const bson_t *reply = call_retryable(a, c->db, command, 0);
-  bool expired = reply && reply_i64(reply, "n") == 0 && c->documents[number].expires_ms <= clock_wall_ms();
+  bool expired = reply && reply_i64(reply, "n") == 0 && c->documents[number].expires_ms <= host_latest_wall_ms();
   if (expired) change = change_delete(c, number);
   (void)model_settle(&change, 1, expired || has_count(a, c, command, reply, "n", 1));
 }

@@ -2,6 +2,7 @@
 // functions of the integration tests' harness.
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "tests/chaos/host.h"
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/rollbacks.h"
@@ -91,6 +92,11 @@ FILE *host_open_log(const struct process *p) {
 void host_erase_data(const struct process *p) {
   machine_erase_disk(machine_for(p));
   fates_erase_member(machine_for(p));
+}
+
+int64_t host_latest_wall_ms(void) {
+  int64_t own_ms = clock_wall_ms();
+  return BSON_MAX(own_ms, latest_wall_time / MILLISECOND);
 }
 
 bool host_mount_disk(const struct process *p) {

@@ -36,8 +36,11 @@ static bool send_first(struct round *r, const char *db, const char *command, enu
                  ? TEXT(a, "%s,'writeConcern':{'w':'majority','wtimeout':1}", command)
                  : TEXT(a, "%s,'maxTimeMS':%d", command, (int)draw_magnitude(&a->rng, 1, LONGEST_LIMIT_MS));
   int overtaken = overtaken_messages;
+  bool had_delay = links_have_delay();
   const bson_t *reply = actor_call(a, db, r->first);
-  bool final = is_final(a, reply) && overtaken == overtaken_messages;
+  // A router reports only one shard's error, so its reply need not show that a slow link still holds another request.
+  bool may_be_held = reply_code(reply) && fleet_is_sharded(&a->run->fleet) && (had_delay || links_have_delay());
+  bool final = is_final(a, reply) && overtaken == overtaken_messages && !may_be_held;
   if (final && reply_code(reply)) situations_note(if_early);
   if (!final || (fleet_is_sharded(&a->run->fleet) && rng_chance(&a->rng, 50))) actor_switch_router(a);
   return final;

@@ -43,6 +43,7 @@ struct machine *machine_driver(void);
 struct machine *machine_current(void); // any thread may call it
 // Advances the time by that of a short computation. Any thread may call it.
 void machine_compute(void);
+extern int64_t latest_wall_time; // the largest that any machine has read
 // Starts a daemon with a copy of `argv`, whose first word selects the program. kill() and waitpid() accept the result.
 pid_t machine_start(struct machine *m, char *const *argv);
 // Discards or tears the unsynced writes. If a process runs, it ends without closing its connections.
@@ -83,6 +84,7 @@ struct network_settings {
 extern struct network_settings network;
 
 void link_set(const struct machine *from, const struct machine *to, enum link_state state, int64_t delay);
+bool links_have_delay(void);
 void link_reset_connections(const struct machine *a, const struct machine *b);
 // Lets nothing arrive on the existing connections for this long. The duration 0 delivers the overdue bytes at once.
 void link_hold(const struct machine *from, const struct machine *to, int64_t duration);

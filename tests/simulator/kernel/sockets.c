@@ -180,6 +180,13 @@ void link_set(const struct machine *from, const struct machine *to, enum link_st
     if (joins(e, from, to) && e->transit.first) retransmit(e);
 }
 
+bool links_have_delay(void) {
+  for (int from = 0; from < MAX_MACHINES; from++)
+    for (int to = 0; to < MAX_MACHINES; to++)
+      if (links[from][to].delay) return true;
+  return false;
+}
+
 void link_hold(const struct machine *from, const struct machine *to, int64_t duration) {
   for (struct endpoint *e = endpoints; e; e = e->next) {
     if (!joins(e, from, to)) continue;

@@ -27,9 +27,12 @@ int64_t clock_deadline(clockid_t clock, const struct timespec *at) {
   return at->tv_sec * SECOND + at->tv_nsec - clock_offset(clock);
 }
 
+int64_t latest_wall_time;
+
 int libc_clock_gettime(clockid_t clock, struct timespec *out) {
   thread_work();
   int64_t time = now + clock_offset(clock);
+  if (time > latest_wall_time) latest_wall_time = time; // monotonic times are far smaller
   *out = (struct timespec){time / SECOND, time % SECOND};
   return 0;
 }
