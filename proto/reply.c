@@ -76,7 +76,7 @@ static int32_t first_bulk_error(const bson_t *reply) {
 }
 
 // The names of all fields that report write errors contain "Error". Every reply is checked, and this search of a short
-// reply costs a tenth of an iteration over its fields or of memmem().
+// reply is several times as fast as an iteration over its fields or as memmem().
 static bool may_report_error(const bson_t *reply) {
   enum { SHORT_REPLY_BYTES = 1024 };
   if (reply->len > SHORT_REPLY_BYTES) return true;

@@ -1,9 +1,9 @@
-#include "common/net/security/security.h"
 #include "common/tools/observer/observer.h"
 
 #include <string.h>
 
 #include "common/base/fast_hash.h"
+#include "common/net/security/security.h"
 #include "common/tools/control/problems.h"
 #include "common/tools/observer/client_waits.h"
 #include "common/tools/observer/verdict_text.h"
