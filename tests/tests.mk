@@ -73,6 +73,7 @@ REPLACED_test_stale_reads := bson_gettimeofday clock_mono_us
 REPLACED_test_outage_run := child_start child_poll child_kill child_stop child_caught_signal environment_set launcher_request clock_mono_ms poll
 REPLACED_test_watch_stories := clock_mono_ms feed_run feed_open feed_find_primaries plain_set_hosts plain_set_name
 REPLACED_test_watch_timelines := clock_wall_ms clock_mono_ms op_sleep feed_run feed_open feed_poll feed_find_primaries
+REPLACED_test_remote_logs := feed_locate feed_run feed_open connections_call connections_close op_parallel op_sleep
 REPLACED_test_router_records := clock_mono_us operation_serves_client
 REPLACED_test_read_ahead := memory_spare
 REPLACED_test_cache_memory := memory_spare
