@@ -13,6 +13,8 @@ enum {
   LASTING_LAG_MS = 2000,   // a member that has just returned is far behind for a moment
   VAGUE_DATE_MS = 3000,    // if the time of a failure is less certain, its line also gives the last sign of life
   CONFIRMING_REPORTS = 25, // the picture follows an event of the launcher within this many reports
+  GAP_MS = 1500,           // this time without a report is a gap in the observation
+  CATCH_UP_MS = 3000,      // after a gap, the picture can be outdated for this long, because a probe must time out
 };
 
 struct reported_daemon {
@@ -20,7 +22,8 @@ struct reported_daemon {
   int64_t pid;
   int64_t elected_ms;                    // the wall time of its election at its last report as the primary, or 0
   int64_t changed_ms;                    // the wall time of the last line about its state
-  int64_t failed_ms;                     // that of the last line that began a failure, or 0
+  int64_t failed_ms;                     // that of the last line that began a failure, or 0 if it followed a gap
+  int64_t printed_ms;                    // the monotonic time at which its last line was printed
   const struct daemon_state *failed_for; // the observer that has reported its failure
   // While this count is positive, `state` is a failure that the launcher has announced and the picture does not show yet.
   int unconfirmed;
@@ -37,8 +40,10 @@ struct reported_daemon {
 struct daemon_changes {
   const struct picture *picture;
   const struct output *out;
-  struct map *daemons; // by id
-  int64_t began_ms;    // a wall time
+  struct map *daemons;        // by id
+  int64_t began_ms;           // a wall time
+  int64_t reported_ms;        // the monotonic time of the last report
+  int64_t gap_ms, gap_end_ms; // the length and the monotonic end of the last gap, or 0
   bool has_reported;
 };
 
@@ -53,7 +58,7 @@ static struct reported_daemon *reported_daemon(struct daemon_changes *c, const s
 
 struct daemon_changes *daemon_changes_new(const struct picture *p, const struct output *out) {
   struct daemon_changes *c = arena_alloc(p->arena, sizeof *c);
-  *c = (struct daemon_changes){p, out, picture_new_map(p), clock_wall_ms()};
+  *c = (struct daemon_changes){p, out, picture_new_map(p), clock_wall_ms(), clock_mono_ms()};
   for (size_t i = 0; i < p->n; i++) {
     const struct daemon_state *d = p->daemons[i];
     if (!d->removed && !failure_text(d->state)) reported_daemon(c, d)->state = d->state;
@@ -83,6 +88,17 @@ int64_t daemon_changes_failed_ms(struct daemon_changes *c, const struct daemon_s
 }
 
 // --- states ---
+
+// Returns true during and shortly after a gap in the observation. An election or another change may then have been missed.
+static bool follows_gap(const struct daemon_changes *c) {
+  int64_t now_ms = clock_mono_ms();
+  return now_ms - c->reported_ms >= GAP_MS || (c->gap_ms && now_ms - c->gap_end_ms < CATCH_UP_MS);
+}
+
+// Returns the reported state that precedes `state`. A member may have lost its role during a gap, before it failed.
+static const char *former_state(const struct daemon_changes *c, const struct reported_daemon *r, const char *state) {
+  return failure_text(state) && !strcmp(r->state, "primary") && follows_gap(c) ? "other" : r->state;
+}
 
 static const char *role_text(const char *state) {
   if (!strcmp(state, "primary")) return " as the primary";
@@ -122,8 +138,9 @@ static void print_daemon(struct daemon_changes *c, struct arena *a, const struct
   struct reported_daemon *r = reported_daemon(c, d);
   struct output out = output_dated(c->out, date.at_ms ? BSON_MAX(date.at_ms, r->changed_ms) : 0);
   bson_t *fields = daemon_fields(a, d);
+  r->printed_ms = clock_mono_ms();
   r->changed_ms = out.at_ms ? out.at_ms : clock_wall_ms();
-  if (date.at_ms && is_down(state) && !is_down(r->state)) r->failed_ms = r->changed_ms;
+  if (date.at_ms && is_down(state) && !is_down(r->state)) r->failed_ms = follows_gap(c) ? 0 : r->changed_ms;
   BSON_APPEND_UTF8(fields, "state", state);
   if (date.seen_ms && r->changed_ms - date.seen_ms >= VAGUE_DATE_MS) {
     BSON_APPEND_INT64(fields, "lastSeenAt", date.seen_ms);
@@ -152,9 +169,10 @@ static bool is_outdated(const struct daemon_state *d, struct reported_daemon *r)
   return r->unconfirmed > 0;
 }
 
-static const char *state_text(struct arena *a, const struct picture *p, const struct daemon_state *d,
+static const char *state_text(struct arena *a, const struct daemon_changes *c, const struct daemon_state *d,
                               const struct reported_daemon *r, const char *state) {
-  const char *text = !strcmp(state, r->state) ? NULL : change_text(a, d, r->state, state);
+  const struct picture *p = c->picture;
+  const char *text = !strcmp(state, r->state) ? NULL : change_text(a, d, former_state(c, r, state), state);
   if (!text || !p->observer || d->removed) return text;
   // No peer confirms the silence of a router, so it may still answer clients.
   if (d->is_router && !strcmp(state, "unresponsive"))
@@ -173,13 +191,18 @@ static void report_state(struct daemon_changes *c, struct arena *a, const struct
   bool is_old_probe = !strcmp(d->state, "stopping") || (is_primary && d->elected_ms && d->elected_ms == r->elected_ms);
   if (!d->removed && is_old_probe && (!strcmp(r->state, "ended") || !strcmp(r->state, "killed"))) return;
   if (is_primary) r->elected_ms = d->elected_ms;
-  const char *state = d->removed ? "removed" : d->state, *text = state_text(a, c->picture, d, r, state);
+  const char *state = d->removed ? "removed" : d->state, *text = state_text(a, c, d, r, state);
   struct change_date date = c->has_reported ? date_of_change(c->picture, d, r, state) : (struct change_date){0};
   if (!text && r->is_silent && d == c->picture->observer && !is_down(state)) text = "responds to this command again.";
   // Another router reports this failure only after `watch` has moved to it.
   int64_t late_ms = (date.at_ms ? date.at_ms : clock_wall_ms()) - r->changed_ms;
   if (text && r->is_silent && is_down(state) && late_ms > 0)
-    text = arena_printf(a, "%s This command had lost it %s earlier.", text, duration_text(a, late_ms));
+    text = arena_printf(a, "%s This command had lost it %s earlier, so the failure may have begun then.", text,
+                        duration_text(a, late_ms));
+  bool has_record = is_down(state) ? date.seen_ms : date.at_ms;
+  if (text && !r->is_silent && !has_record && follows_gap(c) && r->printed_ms < c->gap_end_ms)
+    text = arena_printf(a, "%s This may have happened earlier, because this command had observed nothing for %s.", text,
+                        duration_text(a, c->gap_ms));
   if (text && !c->has_reported) text = arena_printf(a, "%s It was already in this state when watch began.", text);
   if (text) print_daemon(c, a, d, state, text, date);
   // If a restart falls between two probes, only the process id reveals it.
@@ -240,12 +263,8 @@ void daemon_changes_take_launcher_event(struct daemon_changes *c, const bson_t *
   }
   // A shutdown that takes too long ends with SIGKILL, but its event is "stopped".
   if (!strcmp(state, r->state) || (!strcmp(state, "ended") && !strcmp(r->state, "killed"))) return;
-  // While `watch` has no router, the member can lose its role unnoticed, so this failure may not cause the next election.
-  const struct daemon_state *observer = c->picture->observer;
-  bool is_stale = !picture_is_complete(c->picture) || (observer && reported_daemon(c, observer)->is_silent);
-  const char *text = change_text(a, d, is_stale && !strcmp(r->state, "primary") ? "other" : r->state, state);
+  const char *text = change_text(a, d, former_state(c, r, state), state);
   if (text) print_daemon(c, a, d, state, text, (struct change_date){at_ms});
-  if (is_stale) r->failed_ms = 0;
   r->state = state;
   r->unconfirmed = CONFIRMING_REPORTS;
 }
@@ -311,6 +330,12 @@ static int compare_starts(const void *left, const void *right) {
 }
 
 void daemon_changes_report(struct daemon_changes *c, struct arena *a) {
+  int64_t now_ms = clock_mono_ms();
+  if (now_ms - c->reported_ms >= GAP_MS) {
+    c->gap_ms = now_ms - c->reported_ms;
+    c->gap_end_ms = now_ms;
+  }
+  c->reported_ms = now_ms;
   size_t n = c->picture->n;
   struct daemon_state **daemons = arena_alloc(a, n * sizeof *daemons);
   memcpy(daemons, c->picture->daemons, n * sizeof *daemons);

@@ -98,6 +98,25 @@ test('a failure that the router has noticed late says that its time is only a bo
   assert.equal(newsAfter(1700), 'shardlet-sh1a is unreachable.');
 });
 
+test('after a gap in the router’s observation, a change has no exact time and causes no failover', () => {
+  const rate = { type: 'rate', shards: [], waiting: [] }, { history } = pageAfter(rate);
+  const newsAfter = (at, ...events) => {
+    for (const e of events) history.add({ ...e, at });
+    return history.moment(Infinity).news.map(n => `${n.at} ${n.text}`).join('\n');
+  };
+  newsAfter(8100, composeEvents(2)[0]); // The page reconnects.
+  const news = newsAfter(8000, { type: 'launcher', daemons: [['shardlet-sh1a:27017', 'shardlet-sh1a', 'ended', []], [routers[1].host, 'mongos-2', 'paused', []]] },
+    probe('sh1', 'a', 'unreachable', { answered: 1900 }), probe('sh1', 'b', 'primary', { term: 3, elected: 3700 }),
+    verdict('sh1', { primary: 'shardlet-sh1b', missing: ['shardlet-sh1a'] }));
+  assert.match(news, /8000 shardlet-sh1a has exited. This may have happened earlier.* 6.0 s/);
+  assert.match(news, /8000 The router mongos-2 was paused. This may have happened earlier/);
+  assert.match(news, /3700 shardlet-sh1b won the election of sh1 for term 3.$/m);
+  assert.doesNotMatch(sentences(history, 'shop.orders'), /won the election|no primary/);
+  assert.match(newsAfter(8500, probe('sh2', 'a', 'unreachable', { answered: 8300 })), /8300 shardlet-sh2a is unreachable.$/m);
+  for (const at of [9500, 10500]) newsAfter(at, rate);
+  assert.match(newsAfter(11500, probe('sh1', 'a', 'secondary'), { type: 'launcher', daemons: [] }), /11500 shardlet-sh1a is back.$/m);
+});
+
 test('a short lag raises no alarm', () => {
   assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 4 })).text, /All members are healthy/);
   assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 5 })).text, /^shardlet-sh1b lags by 5 s/);

@@ -10,6 +10,11 @@ const orderedFaults = { kill: 'killed', pause: 'paused', cut: 'cut off' };
 const causes = { unreachable: ['killed', 'stopped', 'cut off'], unresponsive: ['paused', 'cut off'] };
 /** An action explains a failure that is noticed within this time. */
 const orderMs = 10000;
+/** After a gap in its observation, the router needs this long to notice what has changed, because a probe must time out. */
+const catchUpMs = 3000;
+
+/** Returns the length of the gap that may have hidden a change which is noticed at `at`, or 0. @param {Moment} moment @param {number} at */
+export const recentGapMs = ({ gap }, at) => (gap && at - gap.to < catchUpMs ? gap.to - gap.from : 0);
 
 /** Returns the target by which an action names a daemon. @param {Moment} moment @param {Daemon} d */
 export const targetOf = (moment, d) => moment.daemons[d.host]?.name ?? d.router ?? d.host;
@@ -23,14 +28,16 @@ function orderFor(now, m, at) {
 
 /**
  * Returns when a member failed. The time is exact if a page requested the fault. Otherwise it is the member's last reply.
+ * After a gap, only the time of the detection is known, and the member may have lost its role before it failed.
  * @param {Moment} now @param {Member | undefined} before @param {Member} m @param {string} role @param {number} at @returns {Fault}
  */
 function faultOf(now, before, m, role, at) {
   if (before?.fault) {
     const isExplained = before.role === before.fault.role && causes[before.role]?.includes(role), fault = isExplained ? { ...before.fault, role } : before.fault;
-    return fault.exact || !m.answered ? fault : { ...fault, at: Math.min(fault.at, m.answered) };
+    return fault.exact || fault.gapMs || !m.answered ? fault : { ...fault, at: Math.min(fault.at, m.answered) };
   }
-  const order = orderFor(now, before, at);
+  const order = orderFor(now, before, at), gapMs = recentGapMs(now, at);
+  if (gapMs && Math.max(order?.at ?? 0, m.answered ?? 0) < (now.gap?.to ?? 0)) return { id: at, at, exact: false, role, term: 0, replacedAt: 0, gapMs };
   return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, role, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
 }
 

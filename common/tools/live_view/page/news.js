@@ -2,6 +2,7 @@
 import { cutsOf } from './cuts.js';
 import { isCountedInsert, settlingMs } from './evidence.js';
 import { holdText } from './holds.js';
+import { recentGapMs } from './daemons.js';
 import { delayText, lagText, reportedFaults } from './injected.js';
 import { wasRetried, writersOf } from './operations.js';
 import { rollbackNews } from './rollbacks.js';
@@ -75,8 +76,14 @@ const repeatMs = 10000;
 /** Adds a line, or replaces the line that has the same id. @param {News[]} news @param {News} line */
 const withLine = (news, line) => [line, ...news.filter(n => n.id !== line.id)].sort((a, b) => b.at - a.at);
 
+/** @param {number} [ms] */
+const gapText = ms => (ms ? ` This may have happened earlier, because the page’s router had observed nothing for ${duration(ms)}.` : '');
+
+/** Qualifies a line that has the time at which the router noticed a change. @param {Moment} moment @param {News} line @returns {News} */
+const noticed = (moment, line) => ({ ...line, text: line.text + gapText(recentGapMs(moment, line.at)) });
+
 /** Qualifies the time of a failure that the router has noticed late. A silence does begin with the last reply. @param {Fault} fault */
-const latenessText = ({ id, at, exact, role }) => (exact || role === 'unresponsive' || id - at < 1000 ? ''
+const latenessText = ({ id, at, exact, role, gapMs }) => (exact || role === 'unresponsive' || id - at < 1000 ? gapText(gapMs)
   : ` The time is that of its last reply, and it failed up to ${duration(id - at)} later.`);
 
 /** A failure has one line, which is rewritten when the cause or the duration becomes known. A further fault gets another line. @param {Moment} before @param {Moment} after @param {number} at */
@@ -89,9 +96,9 @@ function memberNews(before, after, at) {
     if (m.fault && (m.role !== was.role || m.fault !== was.fault)) {
       const text = `${m.name} ${faultText[m.fault.role]}. ${outageText(m)}`.trim() + latenessText(m.fault), id = `${m.name} ${m.fault.id}`, failover = m.fault.term ? m.set : undefined;
       if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.fault.role}`, bad: true, failover });
-      if (m.role !== was.role && m.role !== m.fault.role) news = withLine(news, lineAt(at, `${m.name} ${faultText[m.role]}.`, `${m.name} ${m.role}`, true));
+      if (m.role !== was.role && m.role !== m.fault.role) news = withLine(news, noticed(after, lineAt(at, `${m.name} ${faultText[m.role]}.`, `${m.name} ${m.role}`, true)));
     }
-    if (isAway(was.role) && !isAway(m.role)) news = withLine(news, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false });
+    if (isAway(was.role) && !isAway(m.role)) news = withLine(news, noticed(after, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false }));
     if (m.role === 'primary' && m.found === 'primary' && (was.term !== m.term || was.found === 'secondary')) {
       const text = `${m.name} won the election of ${setText(m.set)} for term ${m.term}.`;
       news = withLine(news, { id: `${m.set} term ${m.term}`, at: m.elected || at, text, mark: 'election', bad: false, failover: m.set });
@@ -113,7 +120,7 @@ function withCutNews(before, after, news, at) {
   const last = news.find(n => n.cutsBefore), open = last?.mark === mark && at - last.at < cutSpreadMs ? last : null, cutsBefore = open?.cutsBefore ?? before.cuts;
   const changes = added ? cutsOf(after.cuts, cutsBefore) : cutsOf(cutsBefore, after.cuts);
   const text = changes.map(([name, peers]) => `${name} is ${added ? '' : 'no longer '}cut from ${peers}.`).join(' ');
-  return withLine(news, { ...(open ?? lineAt(at, text, mark, added)), text, cutsBefore });
+  return withLine(news, noticed(after, { ...(open ?? lineAt(at, text, mark, added)), text, cutsBefore }));
 }
 
 /** @param {Moment} before @param {Moment} after @param {number} at */
@@ -154,7 +161,7 @@ function daemonNews(before, after, at) {
   const lines = [...routerNews(before, after, at), ...slowdownNews(before, after, at), ...injectedNews(before, after, at)], alone = after.reachesNobody;
   if (before.reachesNobody !== alone)
     lines.push(lineAt(at, alone ? 'This router reaches no other daemon.' : 'This router reaches other daemons again.', alone ? 'no contact' : 'contact', alone));
-  return withCutNews(before, after, lines.reduce(withLine, memberNews(before, after, at)), at);
+  return withCutNews(before, after, lines.map(line => noticed(after, line)).reduce(withLine, memberNews(before, after, at)), at);
 }
 
 /** Returns the event list after an event. @param {Moment} before @param {Moment} after @param {Event} e @returns {News[]} */

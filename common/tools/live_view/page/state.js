@@ -29,8 +29,9 @@
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, Size>, totals: Record<string, number>, orphans: OldCopy[],
  *   narration?: {sentence: [string, string], at: number}}} Collection
- * @typedef {{id: number, at: number, exact: boolean, role: string, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
- *   `role` describes the failure with which the member's absence began.
+ * @typedef {{id: number, at: number, exact: boolean, role: string, term: number, replacedAt: number, successor?: string, gapMs?: number}} Fault
+ *   `term` is 0 unless the member is known to have been the primary. `role` describes the failure with which the member's absence began.
+ *   `gapMs` is the length of a gap in the router's observation during which it may have begun.
  * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
  *   fault?: Fault, votes?: boolean, peersSee?: string, pendingWrites?: number, rollbacks?: Rollback[]}} Member
  * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.
@@ -46,8 +47,8 @@
  *   narration: [string, string] | null, routers: Router[], rejection: Event | null, hold: Event | null, migrations: Migration[],
  *   health: Record<string, Verdict | undefined>, uncached: {ns: string, shards: string[]}, migratedAt: Record<string, number>,
  *   cuts: Map<string, string[]>, reachesNobody: boolean, realistic: boolean, surveyed: boolean, classicPolicy: boolean,
- *   noBalance: string, run: Run | null}} Moment `noBalance` names the watched collection if its balancing is disabled.
- *   `surveyed` is true once every member has been probed.
+ *   noBalance: string, run: Run | null, gap?: {from: number, to: number}}} Moment `noBalance` names the watched collection if its balancing is disabled.
+ *   `surveyed` is true once every member has been probed. `gap` is the last period in which the router observed nothing.
  *   The primaries of the `uncached` shards have not loaded that collection's routing table. `migratedAt` has each collection's last migration.
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
@@ -87,6 +88,8 @@ export const askTimes = [900, 1000, 900], staleTimes = [900, 2600, 1500, 800, 26
 const sum = (/** @type {number[]} */ list) => list.reduce((a, b) => a + b, 0);
 /** A story that is told so much later is told fast. */
 const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
+/** The router sends its rates four times a second, so this time without an event is a gap in its observation. */
+const gapMs = 1500;
 
 /** @type {Moment} */
 const nothing = { hello: null, collections: null, members: {}, balancer: null, config: true, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
@@ -177,6 +180,8 @@ export class History {
     this.told = 0;
     /** The next change of the map waits until the user has had the time to read the last narration. */
     this.readUntil = 0;
+    /** The time of the last event from the router's journal. */
+    this.lastEventAt = 0;
     this.requestsSeen = 0;
     this.operations = new Operations();
   }
@@ -195,7 +200,10 @@ export class History {
   add(e) {
     const now = /** @type {{at: number, moment: Moment}} */ (this.moments.at(-1)).moment;
     const at = Math.max(e.at, /** @type {{at: number}} */ (this.moments.at(-1)).at);
-    const next = this.momentAfter(now, e);
+    const isOfJournal = e.type !== 'page_action' && e.type !== 'hello'; // `hello` precedes the replay of older events
+    const hadGap = isOfJournal && this.rates.length > 0 && e.at - this.lastEventAt >= gapMs;
+    const next = this.momentAfter(hadGap ? { ...now, gap: { from: this.lastEventAt, to: e.at } } : now, e);
+    if (isOfJournal && e.at > this.lastEventAt) this.lastEventAt = e.at;
     const news = newsOf(now, next, e), lines = news === now.news ? [] : news.filter(n => !now.news.includes(n)), run = runAfter(now.run, e, lines, Object.values(now.members));
     if (next !== now || news !== now.news || run !== now.run) this.moments.push({ at, moment: { ...next, run, news: news.slice(0, mostNews) } });
     if (run) collect(run, e, next, this.collection(Infinity, e.ns));

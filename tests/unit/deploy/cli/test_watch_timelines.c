@@ -354,7 +354,23 @@ static void a_lost_router_has_failed_before_its_line(void **state) {
   const bson_t *kill = JSON("{'event':'killed','name':'a0','at':12000}");
   assert_parts(PRINTED(transitions_take_launcher_event(transitions, kill)), "a0 was killed.|!the primary");
   send_router("r0", DOWN);
-  assert_parts(PRINTED(transitions_report(transitions, memory)), "This command had lost it 2.5 s earlier.");
+  assert_parts(PRINTED(transitions_report(transitions, memory)), "This command had lost it 2.5 s earlier, so");
+}
+
+// The router resumes with its old picture, and finds the changes only afterwards.
+static void a_gap_hides_roles_and_times(void **state) {
+  begin_watch();
+  now_ms += 6000;
+  assert_string_equal(PRINTED(transitions_report(transitions, memory)), "");
+  send_member("a0", DOWN ",'seen':1014500,'failed':1015700");
+  send_member("a1", ELECTED);
+  send_router("r1", DOWN ",'failed':1016000");
+  const char *lines = PRINTED(transitions_report(transitions, memory));
+  assert_parts(lines, "a0 is unreachable.|!It was the primary|\"at\" : 11900");
+  assert_parts(lines, "r1 is unreachable. This may have happened earlier|nothing for 6.0 s");
+  assert_parts(PRINTED(run_step(&(struct step){20000, "r1", HEALTHY})), "r1 is back.|!may have happened");
+  send_member("a1", DOWN);
+  assert_parts(PRINTED(transitions_report(transitions, memory)), "It was the primary of sh1.|!may have happened");
 }
 
 static void equal_stale_lines_are_counted(void **state) {
@@ -372,6 +388,7 @@ int main(void) {
       cmocka_unit_test(each_event_has_its_time_and_its_fields),
       cmocka_unit_test(an_earlier_failure_is_marked),
       cmocka_unit_test(a_lost_router_has_failed_before_its_line),
+      cmocka_unit_test(a_gap_hides_roles_and_times),
       cmocka_unit_test(equal_stale_lines_are_counted),
       cmocka_unit_test(a_text_line_and_its_details_have_the_time_of_the_event),
   };
