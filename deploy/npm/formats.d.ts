@@ -631,7 +631,7 @@ export interface MigrationEvent extends EventBase {
   from: string;
   to: string;
   ok: boolean;
-  /** The time for which a successful migration blocked writes. */
+  /** The time for which a successful migration blocked writes. It omits earlier attempts. */
   blockedMs?: number;
   /** True if a former primary reports an attempt whose outcome it does not know. */
   steppedDown?: boolean;

@@ -102,7 +102,15 @@ static const char *bound_text(const bson_t *event, const char *field) {
   return doc_doc(event, field, &bound) ? doc_str(&bound, "1", "?") : "?";
 }
 
-static void report_migration(const struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
+static struct attempts *attempts_of(struct incidents *x, struct arena *a, const bson_t *event) {
+  const char *chunk = arena_printf(a, "%s %s", doc_str(event, "ns", ""), bound_text(event, "min"));
+  uint64_t hash = fnv1a_64(FNV1A_64_BASIS, chunk, strlen(chunk));
+  struct attempts *slot = &x->attempts[hash % TRACKED_MIGRATIONS];
+  if (slot->hash != hash) *slot = (struct attempts){hash};
+  return slot;
+}
+
+static void report_migration(struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
   const char *ns = doc_str(event, "ns", ""), *from = doc_str(details, "from", ""), *to = doc_str(details, "to", "");
   const char *range = arena_printf(a, "[%s, %s)", bound_text(event, "min"), bound_text(event, "max"));
   bool ok = !strcmp(doc_str(details, "note", ""), "success");
@@ -126,8 +134,10 @@ static void report_migration(const struct incidents *x, struct arena *a, const b
   }
   int64_t blocked_ms = doc_i64(details, "step 5 of 6", 0) + doc_i64(details, "step 6 of 6", 0);
   BSON_APPEND_INT64(fields, "blockedMs", blocked_ms);
-  output_event(&x->dated, "migration", fields, "%s %s moved from %s to %s. Writes were blocked for %s.", ns, range,
-               from, to, duration_text(a, blocked_ms));
+  struct attempts *attempts = attempts_of(x, a, event);
+  output_event(&x->dated, "migration", fields, "%s %s moved from %s to %s. Writes were blocked for %s%s.", ns, range,
+               from, to, duration_text(a, blocked_ms), attempts->count > 1 ? " in the last attempt" : "");
+  attempts->count = 0;
 }
 
 static const char *key_text(struct arena *a, const bson_t *details, const char *field) {
@@ -155,8 +165,9 @@ static const char *catalog_text(struct arena *a, const char *what, const char *n
   return NULL;
 }
 
-static void report_change(const struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
+static void report_change(struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
   const char *what = doc_str(event, "what", ""), *ns = doc_str(event, "ns", "");
+  if (!strcmp(what, "moveChunk.start")) attempts_of(x, a, event)->count++;
   if (!strcmp(what, "moveChunk.from")) report_migration(x, a, event, details);
   const char *text = catalog_text(a, what, ns, details);
   if (!text || (x->own_database && !strncmp(ns, x->own_database, strlen(x->own_database)))) return;

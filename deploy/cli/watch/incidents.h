@@ -5,7 +5,7 @@
 #include "deploy/cli/watch/feed.h"
 #include "deploy/cli/watch/output.h"
 
-enum { REMEMBERED_INCIDENTS = 4096, HELD_LINES = 8 };
+enum { REMEMBERED_INCIDENTS = 4096, HELD_LINES = 8, TRACKED_MIGRATIONS = 64 };
 
 struct incidents {
   const struct feed *feed;
@@ -23,6 +23,10 @@ struct incidents {
     int64_t count;
   } held[HELD_LINES]; // internal: the lines about stale versions that wait for incidents_flush()
   size_t n_held;
+  struct attempts {
+    uint64_t hash; // of the namespace and the lower bound
+    int count;
+  } attempts[TRACKED_MIGRATIONS]; // internal: the starts of the migrations that have not succeeded yet
 };
 
 // Prints an event, unless it is no incident, precedes the watch, or was printed before. Does not yield.

@@ -216,6 +216,9 @@ test('a migration names its collection, which the page can follow', () => {
   const change = (ns, what) => ({ type: 'change', ns, what, time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note: 'success' } });
   const followed = (...names) => migratingElsewhere(pageAfter(collections, ...names.map(ns => change(ns, 'moveChunk.start'))).moment, 'shop.orders', 3000);
   assert.match(pageAfter(change('test.big', 'moveChunk.from')).news, /of test.big migrated from sh1 to sh2/);
+  const [start, end] = ['start', 'from'].map(what => change('test.big', `moveChunk.${what}`));
+  assert.match(pageAfter(start, start, end).news, /cover only the last attempt/);
+  assert.doesNotMatch(pageAfter(start, end, start, end).news, /attempt/);
   assert.equal(followed('shardlet_watch_1.c', 'test.big'), 'test.big');
   assert.equal(followed('shop.orders', 'test.big'), undefined);
 });

@@ -36,7 +36,10 @@ function heldText({ run, walk }, kind, e) {
   return during && same ? ', including the time for which it was held' : '';
 }
 
-/** Describes a row of config.changelog. @param {Event} e @param {Moment} moment @returns {[text: string, mark: string, bad?: boolean] | null} */
+/** Identifies the chunk of a row of config.changelog. @param {Event} e */
+export const chunkOf = e => `${e.ns} ${e.min?.[0]}`;
+
+/** Describes a row of config.changelog. @param {Event} e @param {Moment} moment before the row @returns {[text: string, mark: string, bad?: boolean] | null} */
 function changeText(e, moment) {
   const d = e.details ?? {}, range = e.min ? rangeText(e.min, e.max) : '', ownZone = String(d.zone).startsWith('live view ');
   switch (e.what) {
@@ -51,8 +54,8 @@ function changeText(e, moment) {
       if (/ChunkTooBig|Cannot move chunk: the maximum/.test(d.errmsg)) return [`The chunk ${range} of ${e.ns} is too large to migrate (ChunkTooBig).`, 'chunk too big', true];
       if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
       const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
-      const took = duration(all) + heldText(moment, 'migration', e);
-      return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${took}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];
+      const took = duration(all) + heldText(moment, 'migration', e), scope = moment.attempts[chunkOf(e)] > 1 ? ' Both times cover only the last attempt.' : '';
+      return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${took}. Writes were blocked for ${duration(steps[4] + steps[5])}.${scope}`, 'migration'];
     }
     case 'resharding.coordinator.transition': return d.newState in reshardingPhases ? [`The resharding of ${e.ns} ${reshardingPhases[d.newState]}.`, d.newState] : null;
     case 'reshardCollection.end': case 'refineCollectionShardKey.end':
@@ -195,7 +198,7 @@ export function newsOf(before, after, e) {
       if (before.balancer === null || before.balancer === e.on) return after.news;
       return add(`The balancer was ${e.on ? 'started' : 'stopped'}.`, e.on ? 'balancer on' : 'balancer off');
     case 'change': {
-      const line = changeText(e, after);
+      const line = changeText(e, before);
       return line ? add(...line) : after.news;
     }
     default: return after.news;

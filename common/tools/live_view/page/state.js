@@ -47,8 +47,9 @@
  *   narration: [string, string] | null, routers: Router[], rejection: Event | null, hold: Event | null, migrations: Migration[],
  *   health: Record<string, Verdict | undefined>, uncached: {ns: string, shards: string[]}, migratedAt: Record<string, number>,
  *   cuts: Map<string, string[]>, reachesNobody: boolean, realistic: boolean, surveyed: boolean, classicPolicy: boolean,
- *   noBalance: string, run: Run | null, gap?: {from: number, to: number}}} Moment `noBalance` names the watched collection if its balancing is disabled.
+ *   noBalance: string, run: Run | null, gap?: {from: number, to: number}, attempts: Record<string, number>}} Moment `noBalance` names the watched collection if its balancing is disabled.
  *   `surveyed` is true once every member has been probed. `gap` is the last period in which the router observed nothing.
+ *   `attempts` counts the starts of each migration that has not succeeded yet, by chunkOf().
  *   The primaries of the `uncached` shards have not loaded that collection's routing table. `migratedAt` has each collection's last migration.
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
@@ -66,7 +67,7 @@ import { withCuts } from './cuts.js';
 import { membersWhere, routerAfter, withMember, withRoles } from './daemons.js';
 import { collect, isCountedInsert } from './evidence.js';
 import { lastingMigrations } from './holds.js';
-import { newsOf } from './news.js';
+import { chunkOf, newsOf } from './news.js';
 import { Operations, wasRetried, writersOf } from './operations.js';
 import { commitStepMs } from './procedures.js';
 import { isChunk, rangeAt } from './ranges.js';
@@ -94,7 +95,7 @@ const gapMs = 1500;
 /** @type {Moment} */
 const nothing = { hello: null, collections: null, members: {}, balancer: null, config: true, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
   order: null, cluster: null, walk: null, narration: null, routers: [], rejection: null, hold: null, migrations: [], cuts: new Map(), reachesNobody: false,
-  realistic: false, surveyed: false, health: {}, uncached: { ns: '', shards: [] }, migratedAt: {}, classicPolicy: false, noBalance: '', run: null };
+  realistic: false, surveyed: false, health: {}, uncached: { ns: '', shards: [] }, migratedAt: {}, attempts: {}, classicPolicy: false, noBalance: '', run: null };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -230,7 +231,11 @@ export class History {
       case 'narration': return e.ns ? now : { ...now, narration: [e.headline, e.text] };
       case 'health': return { ...now, health: { ...now.health, [e.set]: /** @type {any} */ (e) } };
       case 'totals': return { ...now, uncached: { ns: e.ns, shards: e.uncached }, noBalance: e.balancing ? '' : e.ns };
-      case 'change': return e.what === 'moveChunk.start' ? { ...now, migratedAt: { ...now.migratedAt, [e.ns]: e.time } } : now;
+      case 'change': {
+        const { [chunkOf(e)]: count = 0, ...others } = now.attempts;
+        if (e.what === 'moveChunk.start') return { ...now, migratedAt: { ...now.migratedAt, [e.ns]: e.time }, attempts: { ...others, [chunkOf(e)]: count + 1 } };
+        return e.what === 'moveChunk.from' && e.details?.note === 'success' ? { ...now, attempts: others } : now;
+      }
       case 'cluster': return { ...now, cluster: e };
       case 'walk': return { ...now, walk: walkAfter(now.walk, e) };
       case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null, narration: null, walk: e.state === 'begins' ? null : now.walk };

@@ -373,6 +373,23 @@ static void a_gap_hides_roles_and_times(void **state) {
   assert_parts(PRINTED(transitions_report(transitions, memory)), "It was the primary of sh1.|!may have happened");
 }
 
+static const char *migration_line(int attempts) {
+  static int id;
+  const char *row = NULL;
+  for (int i = 0; i <= attempts; i++)
+    row = PRINTED(incidents_report(
+        &incidents,
+        JSON("{'type':'change','time':1012000,'id':'%d','what':'moveChunk.%s','details':{'note':'success'}}", ++id,
+             i < attempts ? "start" : "from")));
+  return row;
+}
+
+static void the_time_of_a_repeated_migration_names_its_attempt(void **state) {
+  begin_watch();
+  assert_parts(migration_line(2), "Writes were blocked|in the last attempt.");
+  assert_parts(migration_line(1), "Writes were blocked|!attempt");
+}
+
 static void equal_stale_lines_are_counted(void **state) {
   begin_watch();
   incidents.out = &(struct output){0};
@@ -389,6 +406,7 @@ int main(void) {
       cmocka_unit_test(an_earlier_failure_is_marked),
       cmocka_unit_test(a_lost_router_has_failed_before_its_line),
       cmocka_unit_test(a_gap_hides_roles_and_times),
+      cmocka_unit_test(the_time_of_a_repeated_migration_names_its_attempt),
       cmocka_unit_test(equal_stale_lines_are_counted),
       cmocka_unit_test(a_text_line_and_its_details_have_the_time_of_the_event),
   };
