@@ -166,7 +166,7 @@ function electionStart({ rounds, final, old, next, fault }) {
 function episodeOf({ recording, lives, rounds: all }, outline, until) {
   const { old, next, heard, fault } = outline, end = outline.end ?? (next ? next.t : until);
   const facts = recording.facts.filter(f => f.t >= heard - 1e-3 && f.t < until), config = recording.configAt(next?.t ?? heard);
-  const rounds = all.filter(r => r.t >= heard && r.t <= end && r.ballots[0].term <= (next?.term ?? Infinity));
+  const rounds = all.filter(r => r.t >= heard && r.t <= end && r.ballots[0].term <= (next?.term ?? Infinity) && !(old && r.won && r.won.term <= old.term));
   const involved = [...facts.filter(f => f.t <= end).map(f => f.host), ...rounds.flatMap(r => [r.host, ...repliesOf(r).map(x => x.peer)]), old?.host ?? [], next?.host ?? []];
   /** @type {Episode} */
   const e = {

@@ -9,14 +9,16 @@ import { isFailure } from './set_records.js';
  *   `word` is the most exact description that the evidence supports. It is `suspected` if only a member reports it, which may itself be cut off.
  */
 
-/** These records name the leader of their own term as their peer. */
-const namesLeader = ['following', 'first_append', 'caught_up'];
+/** These records name the leader of their own term as their peer. `caught_up` can still name the previous leader. */
+const namesLeader = ['following', 'first_append'];
 /** These records precede the one that explains a new role, but already have that role. */
 const anticipating = ['last_append', 'vote_received'];
 /** These records follow a message of their peer. */
 const provesPeerRan = ['following', 'first_append', 'append_acknowledged', 'vote_received', 'vote_answered', 'vote_ignored'];
 /** The launcher's state explains a failure only if the page has learned of both within this time. */
 const sameFailureMs = 3000;
+/** An observer that runs notices an exit well within this time. */
+const unobservedMs = 750;
 
 /** @param {Fact} f */
 export const leads = f => f.role === 'primary' || f.role === 'elected';
@@ -134,6 +136,9 @@ export class Life {
   /** Returns true if the member is known to have been absent at a time. @param {number} t */
   wasAway(t) { return this.absences.some(a => a.from <= t && t < a.to && a.kind !== 'unknown' && !a.suspected); }
 
+  /** Returns true if nothing is known about the member for a while before an absence, which may therefore be older. @param {Absence} absence */
+  isNoticedLate(absence) { return this.absences.some(a => a.kind === 'unknown' && a.from < absence.from - unobservedMs && a.to >= absence.from); }
+
   /** Returns true if the member's own records cover a time. @param {number} t */
   isRecorded(t) { return this.runs.some(run => run.from <= t && t <= run.to); }
 
@@ -143,7 +148,8 @@ export class Life {
     // A member that has been absent since the last evidence of its role can have any role now.
     const knownAt = Math.max(own?.t ?? -Infinity, reign?.t ?? -Infinity);
     if (!this.isRecorded(t) && this.absences.some(a => a.kind !== 'stalled' && a.from >= knownAt && a.to <= t)) return { role: 'unknown' };
-    if (reign && !reign.won && reign.term > (own?.term ?? 0)) return { role: 'primary', term: reign.term };
+    const hasJustWon = reign && own?.role === 'candidate' && own.term === reign.term && own.t <= reign.t; // its followers' records came first
+    if (reign && !reign.won && (reign.term > (own?.term ?? 0) || hasJustWon)) return { role: 'primary', term: reign.term };
     if (own) return { role: own.kind === 'started' ? 'follower' : own.role, term: own.term };
     const next = this.facts[0]; // the ring has overwritten the earlier records
     return next?.kind === 'last_append' ? { role: next.peer ? 'follower' : 'primary', term: next.entryTerm } : { role: 'unknown' };

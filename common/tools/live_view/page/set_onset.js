@@ -50,7 +50,7 @@ function exitOf(interval, old, witnesses, heard) {
   if (!mayBeLate(interval, closed, closed.t)) return { cause: 'exit', heard: Math.min(heard, closed.t), fault: closed.t, dated: !late && isConfirmed(interval, closed, closed.t), late };
   const stall = interval.lives.get(closed.host)?.absences.findLast(a => a.kind === 'stalled' && a.from < closed.t)?.from ?? heard;
   const seen = interval.lives.get(old.host)?.absences.find(a => ['killed', 'unreachable'].includes(a.word) && a.from > stall && a.from < closed.t && a.to > closed.t - heartbeatMs), fault = seen?.from ?? closed.t;
-  return { cause: 'exit', heard: Math.min(heard, fault), fault, dated: false, late: !seen };
+  return { cause: 'exit', heard: Math.min(heard, fault), fault, dated: false, late: !seen || interval.lives.get(old.host)?.isNoticedLate(seen) };
 }
 
 /** Returns the onset according to the members that have lost the old primary. @param {Interval} interval @param {Reign} old @param {Fact[]} witnesses @returns {Onset} */

@@ -87,9 +87,10 @@ export class Wording {
 
   /** Returns a member that was not eligible when its timer expired, and the reason. @param {string} [host] */
   withheld(host) {
-    const { facts, next, rounds, fault } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t >= fault && x.t <= (next?.t ?? Infinity) && x.host !== next?.host && x.host === (host ?? x.host));
+    const { facts, next, rounds, fault, lives } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t >= fault && x.t <= (next?.t ?? Infinity) && x.host !== next?.host && x.host === (host ?? x.host));
     const reason = f && (withheldReasons[f.reason] ?? 'is not eligible');
-    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand${!next || rounds.some(r => r.host === f.host) ? ' at first' : ''}.` };
+    const mayStandLater = f && (!next || rounds.some(r => r.host === f.host) || lives.get(f.host)?.absences.some(a => a.to > f.t && a.from < next.t));
+    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand${mayStandLater ? ' at first' : ''}.` };
   }
 
   mark() {
@@ -107,8 +108,10 @@ export class Wording {
   /** Returns true if the records rule out a successor, because too many voters have not voted since. */
   lacksSuccessor() {
     const { recording, config, lives, old, fault, voters } = this.e;
+    // A member that has failed together with the primary may have voted in its last unobserved moments.
     const hasNotVoted = (/** @type {string} */ host) => (recording.isAway(host)
-      ? lives.get(host)?.absences.some(a => ['killed', 'exited', 'paused'].includes(a.word) && a.from <= fault + (host === old?.host ? 1000 : 0) && a.to === Infinity)
+      ? lives.get(host)?.absences.some(a => ['killed', 'exited', 'paused'].includes(a.word) && a.from <= fault + (host === old?.host ? 1000 : 0) && a.to === Infinity
+        && !(a.from > fault - 1000 && lives.get(host)?.isNoticedLate(a)))
       : recording.probes.get(host)?.term === old?.term && recording.latest.get(host)?.term === old?.term);
     return voters - config.filter(m => m.votes && hasNotVoted(m.host)).length < majorityOf(voters);
   }
@@ -269,7 +272,8 @@ export class Wording {
     if (departs) return [`${this.old} ${isAway ? 'has exited' : 'shuts down'}`, `No record shows its return in term ${next.term}.`];
     const rule = 'When it hears of a higher term, it becomes a secondary and catches up.';
     if (!comeback) return isAway ? [`${this.old} does not respond`, `No record shows its return in term ${next.term}. ${rule}`] : [`No record shows a return of ${this.old} in term ${next.term}`, rule];
-    const discarded = comeback.discarded.reduce((sum, f) => sum + f.to - f.from + 1, 0), caughtUp = comeback.facts.some(f => f.kind === 'caught_up');
+    // A member that is killed before its discard is stored discards the same entries again.
+    const discarded = [...new Map(comeback.discarded.map(f => [f.from, f.to - f.from + 1])).values()].reduce((sum, n) => sum + n, 0), caughtUp = comeback.facts.some(f => f.kind === 'caught_up');
     const [woke] = comeback.facts, learns = woke.kind !== 'started' || woke.term < next.term;
     const rest = [learns ? `learns of term ${next.term}` : `follows ${this.next}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
     if (comeback.restarted) return [`${this.old} returns as a secondary`, `It ${listText([woke.kind === 'started' && !woke.last ? 'restarts without its data' : 'restarts', ...rest])}.`];

@@ -25,7 +25,7 @@ export function simulate(seeds) {
   return folder;
 }
 
-export const historiesIn = folder => fs.readdirSync(folder, { recursive: true }).filter(name => /history-.*\.json$/.test(name)).sort().map(name => path.join(folder, name));
+export const historiesIn = folder => fs.readdirSync(folder, { recursive: true }).filter(name => /history-.*\.json(\.gz)?$/.test(name)).sort().map(name => path.join(folder, name));
 
 /** Reads a JSON array of the page's events. */
 export function readHistory(file) {

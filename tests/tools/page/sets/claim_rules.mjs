@@ -105,7 +105,7 @@ const comebackParts = compile([
   ['restarts', f => f.truth.changes.some(c => c.name === f.old.name && c.what === 'started' && c.at > f.old.at && c.at < f.afterwards({ kind: 'following' }).at(-1).at)],
   [`learns of term ${N}`, (f, term) => numberOf(term) === f.won.term && f.afterwards({}).length],
   [`follows ${NAME}`, (f, peer) => f.afterwards({ kind: 'following', peer }).length],
-  [`discards ${N} entr(?:y|ies)`, (f, n) => f.discarded().reduce((sum, r) => sum + r.to - r.from + 1, 0) === numberOf(n)],
+  [`discards ${N} entr(?:y|ies)`, (f, n) => new Set(f.discarded().flatMap(r => Array.from({ length: r.to - r.from + 1 }, (_, i) => r.from + i))).size === numberOf(n)],
   ['catches up', f => f.afterwards({ kind: 'caught_up' }).length],
 ]);
 

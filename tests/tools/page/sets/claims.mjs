@@ -3,6 +3,7 @@
 //   node tests/tools/page/sets/claims.mjs [--seeds 1-6 | --runs FOLDER]
 //
 // Each history is also told by observers that came late or lost records. --runs takes the output of `simulate-cluster --histories`.
+// The runs in rare/ are always checked too. Each has caused a false statement, and its seed would not repeat it after a change of the code.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -30,10 +31,10 @@ function watchStoriesIn(events, truth) {
   return [...new Set(lines.split('\n').filter(Boolean))].map(line => JSON.parse(line));
 }
 
-const folder = options.runs ?? simulate(options.seeds), files = historiesIn(folder);
+const folder = options.runs ?? simulate(options.seeds), files = [folder, `${import.meta.dirname}/rare`].flatMap(historiesIn);
 const problems = [], page = { stories: 0, claims: 0 }, watch = { stories: 0, claims: 0 }, planted = new Set();
 for (const file of files) {
-  const recorded = readHistory(file), truth = new Truth(readHistory(path.join(path.dirname(file), 'truth.json')), recorded);
+  const recorded = readHistory(file), truth = new Truth(readHistory(file.replace(/history-[^/]*\.json/, 'truth.json')), recorded);
   for (const { name, events, now } of observersOf(recorded, truth)) {
     const report = (subject, texts) => problems.push(...texts.map(text => `${path.relative(folder, file)}, ${name}, ${subject}: ${text}`));
     for (const story of storiesIn(events)) {
