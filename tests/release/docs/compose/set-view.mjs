@@ -22,7 +22,7 @@ export async function checkSetView() {
     await afterFault?.();
     await says('#what', `${next} took over`);
     await says('#lessons', `${next} wins with 2 of 3 votes`);
-    await says('#lessons', `${old} has not returned yet`);
+    await says('#lessons', `${old} does not respond`);
     await run(`${repair} ${old}`);
     await says('#lessons', `${old} ${comeback}`);
     await checkPicture();
