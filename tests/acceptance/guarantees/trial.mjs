@@ -95,8 +95,8 @@ export class Trial {
     for (const member of this.current) this.#states.set(member, state);
     if (isInherited || !this.trails) this.#readable.set(this.set.primary, state);
   }
-  /** Returns the state that majority reads and change streams show. */
-  readable(member) { return (this.leads(member) ? this.#readable : this.#states).get(member); }
+  /** Returns the state that majority reads and change streams show. A former primary keeps its point until it follows its successor. */
+  readable(member) { return (this.leads(member) || (member === this.first && this.behind.includes(member)) ? this.#readable : this.#states).get(member); }
   /** Returns true if the member's reads wait for a majority commit point that cannot advance. */
   waitsForPoint(member) { return this.trails && member === this.set.primary; }
 
