@@ -75,8 +75,8 @@ static void only_an_acknowledged_write_of_a_client_is_the_last_write(void **stat
       {"{'insert':1}", "{}", "old", .is_internal = true},
       {"{'insert':1,'autocommit':false}", "{}", "old"},
       {"{'find':1}", "{}", "old"},
-      {"{'insert':1}", "{'writeErrors':[]}", "old"},
-      {"{'insert':1}", "{'writeConcernError':{}}", "old"},
+      {"{'insert':1}", "{'writeErrors':[{'code':11000}]}", "old"},
+      {"{'insert':1}", "{'writeConcernError':{'code':64}}", "old"},
       {"{'insert':1}", "{}", "new"},
   };
   for (size_t i = 0; i < ROWS(rows); i++) {
