@@ -37,7 +37,7 @@ void range_deleter_run(struct operation *op, void *deleter);
 
 // Names the following waits for the deleter (see WAITING()).
 #define AWAITING_DELETION(op, ns)                                                                                      \
-  WAITING(op, work, "{detail}", .detail = "the deletion of orphaned documents", .on = ns)
+  WAITING(op, work, "{detail}", .detail = "the deletion of orphaned documents", .on = (ns))
 // Waits until no task overlaps the range. After `ms`, it sets *timed_out and returns false.
 bool range_deleter_wait_clear(struct operation *op, struct range_deleter *d, const uint8_t collection[16],
                               struct key min, struct key max, int64_t ms, bool *timed_out, struct error *err);
