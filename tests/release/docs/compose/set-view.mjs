@@ -40,11 +40,11 @@ export async function checkSetView() {
     await page.setViewportSize({ width: 1366, height: 768 });
     // Docker can remove the network before a connection is refused, so a kill can end in a timeout too.
     const kill = await failPrimary({ name: 'kill', fault: 'docker kill', repair: 'docker start', comeback: 'returns as a secondary', afterFault: open });
-    assert.match(kill, /notices? the exit|Only silence shows the fault/);
+    assert.match(kill, /finds? the port closed|Only silence shows the fault/);
     await press('Start writer');
     const pause = await failPrimary({ name: 'pause', fault: 'docker kill -s STOP', repair: 'docker kill -s CONT', comeback: 'runs again and steps down' });
     assert.match(pause, /Only silence shows the fault/);
-    assert.match(await textOf('#what'), /stalled for/);
+    assert.match(await textOf('#what'), /waited/);
     assert.deepEqual(wrong, []);
   } finally {
     await browser.close();
