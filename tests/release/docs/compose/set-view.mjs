@@ -44,7 +44,7 @@ export async function checkSetView() {
     await press('Start writer');
     const pause = await failPrimary({ name: 'pause', fault: 'docker kill -s STOP', repair: 'docker kill -s CONT', comeback: 'runs again and steps down' });
     assert.match(pause, /Only silence shows the fault/);
-    assert.match(await textOf('#what'), /waited/);
+    assert.match(await textOf('#what'), /stood still for/);
     assert.deepEqual(wrong, []);
   } finally {
     await browser.close();
