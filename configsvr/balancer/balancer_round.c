@@ -204,6 +204,15 @@ static void report_obstacles(struct round *r) {
   term->report_obstacles(term->thread, all.rows.bson);
 }
 
+// Withdraws the report that the settings block a drain, because the selection can wait long for a shard that is down.
+static void report_resumption(struct round *r) {
+  struct round early = *r;
+  early.blocks = obstacles_new(r->op->arena, &r->view);
+  early.obstacles = obstacles_new(r->op->arena, &r->view);
+  examine_drains(&early);
+  report_obstacles(&early);
+}
+
 static void report_failed_round(struct round *r, const struct error *failure) {
   struct obstacles all = obstacles_new(r->op->arena, &r->view);
   r->term->hindered_ms = 0;
@@ -274,11 +283,14 @@ static void record_round(struct round *r, const struct error *failure) {
 static bool run_round(struct round *r, struct error *err) {
   if (!view_read_settings(r->op, r->term, &r->view, err)) return false;
   if (!view_read_shards(r->op, r->term, &r->view, err)) return !may_balance(r);
-  if (!may_balance(r)) {
+  bool was_stopped = r->term->stopped;
+  r->term->stopped = !may_balance(r);
+  if (r->term->stopped) {
     failed_moves_keep_only(r->term->failures, NULL, 0);
     examine_drains(r);
     return true;
   }
+  if (was_stopped && r->term->drain_blocked) report_resumption(r);
   if (!choose_migrations(r, err)) return false;
   examine_drains(r);
   r->selected_ms = clock_mono_ms() - r->began_ms;

@@ -23,6 +23,7 @@ struct balancer_term {
   int64_t hindered_ms; // the monotonic time since which each round has found obstacles, or 0
   int64_t failing_ms;  // the monotonic time since which each round has failed, or 0
   bool drain_blocked;  // the last round has found a setting or a flag that blocks a drain
+  bool stopped;        // the settings have forbidden migrations in the last round
   bool selecting;      // a round runs and has not begun to move: it may be interrupted
 };
 

@@ -84,6 +84,18 @@ test('the first round that finds a drain blocked reports it', async t => {
   assert.deepEqual(balancerObstacles?.map(row => row.kind), ['balancer stopped']);
 });
 
+test('a balancer that has started is no longer reported as stopped while it waits for a shard', async t => {
+  const site = await startAt(t, 'manual'), { admin, client, cluster } = site, move = await fill(site);
+  await move(0, 10, 'sh2');
+  await admin.command({ balancerStop: 1 });
+  await admin.command({ removeShard: 'sh2' });
+  await problem(t, site, 'balancer stopped');
+  await cluster.sets.sh2.members[0].stop('SIGKILL');
+  await admin.command({ balancerStart: 1 });
+  await until(async () => (await problemsOf(t, site)).every(p => p.kind !== 'balancer stopped'));
+  assert.equal(await client.db('config').collection('actionlog').countDocuments({ 'details.errorOccurred': true }), 0, 'the round has not given up yet');
+});
+
 // A shell would run the commands in this name.
 const HOSTILE = 'c"\'`exit 7`\\ !é';
 
