@@ -173,12 +173,14 @@ static const bson_t *find_stall(const struct search *s, const bson_t *start) {
 
 // --- the cause ---
 
-// Returns true if the sender of the handover had been elected although it may not be the primary.
+// Returns true if the sender of the handover had been elected although it may not be the primary, and has never served.
+// A frozen winner does serve if its freeze ends before it has handed over.
 static bool is_from_caretaker(const struct search *s, const bson_t *start) {
   const struct member_records *m = map_gets(s->records->members, doc_str(start, "peer", ""));
   const bson_t *r;
   for (size_t age = 0; (r = record_at(m, age)); age++)
-    if (is(r, "won") && doc_i64(r, "term", 0) == s->winner->term - 1) return doc_bool(r, "caretaker", false);
+    if ((is(r, "won") || is(r, "writable")) && doc_i64(r, "term", 0) == s->winner->term - 1)
+      return doc_bool(r, "caretaker", false);
   return false;
 }
 

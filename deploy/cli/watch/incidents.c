@@ -119,8 +119,16 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
               "ok", BCON_BOOL(ok));
   bson_t min;
   if (doc_doc(details, "min", &min) && bson_count_keys(&min) > 1) range = chunk_range_text(a, details, false);
-  if (doc_bool(details, "steppedDown", false)) {
-    BSON_APPEND_BOOL(fields, "steppedDown", true);
+  bool stepped_down = doc_bool(details, "steppedDown", false);
+  const char *error = doc_str(details, "errmsg", "it was aborted.");
+  if (stepped_down) BSON_APPEND_BOOL(fields, "steppedDown", true);
+  // The donor has not accepted a range. After its failover, it rejects the repeated request for a range that has moved.
+  if (!ok && !doc_has(details, "min")) {
+    output_event(&x->dated, "migration", fields, "%s did not begin a migration of %s to %s.%s %s", from, ns, to,
+                 strstr(error, "StaleConfig") ? " An earlier attempt may already have moved the range." : "", error);
+    return;
+  }
+  if (stepped_down) {
     output_event(
         &x->dated, "migration", fields,
         "A former primary of %s has left its attempt to migrate %s %s to %s. Its successor decides the outcome.", from,
@@ -129,7 +137,7 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
   }
   if (!ok) {
     output_event(&x->dated, "migration", fields, "The migration of %s %s from %s to %s failed: %s", ns, range, from, to,
-                 doc_str(details, "errmsg", "it was aborted."));
+                 error);
     return;
   }
   int64_t blocked_ms = doc_i64(details, "step 5 of 6", 0) + doc_i64(details, "step 6 of 6", 0);

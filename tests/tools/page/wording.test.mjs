@@ -223,6 +223,13 @@ test('a migration names its collection, which the page can follow', () => {
   assert.equal(followed('shop.orders', 'test.big'), undefined);
 });
 
+test('a request that the donor rejects is no aborted migration', () => {
+  const newsOf = (errmsg, bounds) => pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.from', time: 2000, ...bounds, details: { from: 'sh1', to: 'sh2', note: 'aborted', errmsg } }).news;
+  assert.match(newsOf('StaleConfig: Not mine.'), /sh1 did not begin a migration of a.b to sh2\. An earlier attempt may already have moved the range\. StaleConfig/);
+  assert.match(newsOf('BadValue: No.'), /sh1 did not begin a migration of a.b to sh2\. BadValue/);
+  assert.match(newsOf('BadValue: No.', { min: ['0a', 'Min'] }), /was aborted: BadValue/);
+});
+
 test('the page reports the pending writes of an isolated primary, and later their rollback', () => {
   const isolated = [probe('sh1', 'a', 'primary', { pendingWrites: 412 }), leaderless('sh1', 'electing', { minorityPrimary: 'shardlet-sh1a' })];
   assert.match(pageAfter(...isolated).text, /^shardlet-sh1a is accepting writes that no other member has\. It has 412 writes.*has lost its majority/);

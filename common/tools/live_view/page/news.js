@@ -50,6 +50,11 @@ function changeText(e, moment) {
     }
     case 'merge': case 'autoMerge': return [`Adjacent chunks of ${e.ns} were merged.`, 'merge'];
     case 'moveChunk.from': {
+      // The donor has not accepted a range. After its failover, it rejects the repeated request for a range that has moved.
+      if (d.note !== 'success' && !e.min) {
+        const doubt = /StaleConfig/.test(d.errmsg) ? ' An earlier attempt may already have moved the range.' : '';
+        return [`${d.from} did not begin a migration of ${e.ns} to ${d.to}.${doubt} ${d.errmsg ?? ''}`, 'request rejected', !doubt];
+      }
       if (d.steppedDown) return [`A former primary of ${d.from} has left its attempt to migrate ${range} of ${e.ns} to ${d.to}. Its successor decides the outcome.`, 'migration interrupted', true];
       if (/ChunkTooBig|Cannot move chunk: the maximum/.test(d.errmsg)) return [`The chunk ${range} of ${e.ns} is too large to migrate (ChunkTooBig).`, 'chunk too big', true];
       if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];

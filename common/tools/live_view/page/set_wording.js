@@ -256,11 +256,12 @@ export class Wording {
 
   /** @returns {Passage} */
   resume() {
-    const { routing, insert, met, example, cause } = this.e, r = example ?? met[0];
+    const { routing, insert, met, example, cause, facts, old } = this.e, r = example ?? met[0];
     const title = routing?.found ? `The router finds ${this.next}` : insert && !r ? `The writer finds ${this.next}` : this.e.next?.served ? `${this.next} accepts requests` : 'No record shows that requests resumed';
     if (r) return [title, `${/^[aeiou]/.test(r.command) ? 'An' : 'A'} ${r.command} met this failover. ${r.text}`];
     if (insert) return [title, 'Like a driver, it sends its insert to the primary, and waits for the reply or an error. A retryable write is applied only once.'];
-    return [title, join('No record shows what the clients saw.', cause === 'silence' && !routing && `A request that was sent to ${this.old} can hang until that member responds or the driver gives up.`)];
+    const isSilent = cause === 'silence' && !facts.some(f => f.kind === 'connection_closed' && f.peer === old?.host && f.term === old?.term && f.t <= this.e.asked);
+    return [title, join('No record shows what the clients saw.', isSilent && !routing && `A request that was sent to ${this.old} can hang until that member responds or the driver gives up.`)];
   }
 
   /** @returns {Passage} */

@@ -236,6 +236,15 @@ test('a failover reports the requests that hang, fail or wait, and no others', (
   says(withRequests(2, refused('sh2', 1, 'NoSuchTransaction'), refused('sh1', -1, 'NoSuchTransaction'), refused('sh1', 0.01, 'DuplicateKey'), hanging(0)), /No record shows what the clients saw/);
 });
 
+test('a request can hang only if no connection has closed', () => {
+  const direct = three.filter(e => e.type !== 'router_history');
+  const withClose = r => (r.kind === 'timeout' && r.term === 5 && r.peer ? [{ ...r, kind: 'connection_closed', n: r.n - 0.5, time: r.time - 900, mono: r.mono - 900 }, r] : r);
+  const story = storyAfter(direct.map(e => (e.type === 'history' ? { ...e, records: e.records.flatMap(withClose) } : e)), 5);
+  says(storyAfter(direct, 5), /can hang/);
+  says(story, /sees its connection close/);
+  assert.doesNotMatch(textOf(story), /can hang/);
+});
+
 test('a return without a record is unknown', () => {
   const { host } = three.find(e => e.name === 'sh1-1');
   says(storyAfter(three.filter(e => e.host !== host || e.type !== 'history'), 2), /No record shows a return of sh1-1 in term 3/);

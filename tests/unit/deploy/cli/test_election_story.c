@@ -122,6 +122,12 @@ static const struct election {
       {'w', 6900, ASKED}},
      "Reason:ineligible|!step_down",
      "f could not serve|only to pass on its newer log, and handed over to w."},
+    {{{'f', 6000, "'kind':'won','caretaker':true"},
+      {'f', 6100, "'kind':'writable'"},
+      {'f', 6800, TRANSFER("step_down")},
+      {'w', 6900, ASKED}},
+     "Reason:step_down",
+     "asked to step down|!could not serve"},
     // Votes
     {{{'w', 6900, VOTE("C")}, {'w', 6910, VOTE("A")}, {'w', 6920, VOTE("A")}},
      "votedBy:[w,a,c]}",

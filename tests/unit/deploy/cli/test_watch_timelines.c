@@ -390,6 +390,14 @@ static void the_time_of_a_repeated_migration_names_its_attempt(void **state) {
   assert_parts(migration_line(1), "Writes were blocked|!attempt");
 }
 
+static void a_rejected_request_is_no_failed_migration(void **state) {
+  begin_watch();
+  const bson_t *row = JSON("{'type':'change','time':1012000,'what':'moveChunk.from','ns':'a.b','details':"
+                           "{'from':'sh1','to':'sh2','note':'aborted','errmsg':'StaleConfig: Not mine.'}}");
+  assert_parts(PRINTED(incidents_report(&incidents, row)),
+               "sh1 did not begin a migration of a.b to sh2|may already have moved|!failed");
+}
+
 static void equal_stale_lines_are_counted(void **state) {
   begin_watch();
   incidents.out = &(struct output){0};
@@ -407,6 +415,7 @@ int main(void) {
       cmocka_unit_test(a_lost_router_has_failed_before_its_line),
       cmocka_unit_test(a_gap_hides_roles_and_times),
       cmocka_unit_test(the_time_of_a_repeated_migration_names_its_attempt),
+      cmocka_unit_test(a_rejected_request_is_no_failed_migration),
       cmocka_unit_test(equal_stale_lines_are_counted),
       cmocka_unit_test(a_text_line_and_its_details_have_the_time_of_the_event),
   };
