@@ -1,7 +1,7 @@
 // Runs the commands of the README and of the Docker tutorial on a Docker engine, and checks the compose service `shardlet`.
 // It also runs the experiments and the compose files of deploy/examples, and reads the replica set view in Chromium.
 //
-//   node tests/release/docs/docker.mjs [readme] [tutorial] [service] [view] [experiments] [examples]
+//   node tests/release/docs/docker.mjs [readme] [tutorial] [service] [view] [experiments] [examples] [manual]
 //
 // PREBUILT=1 uses the existing images shardlet:slim, shardlet:shell and shardlet:lab.
 // CASE selects cases of the service with a regular expression.
@@ -9,12 +9,18 @@
 import { checkExamples } from './compose/examples.mjs';
 import { checkExperiments } from './compose/experiments.mjs';
 import { PAGES } from './compose/pages.mjs';
-import { checkOut, removeCluster, run } from './compose/project.mjs';
+import { checkOut, clone, cluster, removeCluster, run } from './compose/project.mjs';
 import { followPage } from './compose/reader.mjs';
 import { checkService } from './compose/service.mjs';
 import { checkSetView } from './compose/set-view.mjs';
 
-const CHECKS = { service: checkService, view: checkSetView, experiments: checkExperiments, examples: checkExamples };
+/** Checks that .dockerignore admits the files of the manual, which the tarball and the Debian package contain. */
+async function checkManual() {
+  const files = (await run('git ls-files docs examples')).trim().split('\n').join(' '), image = `${cluster}-manual`;
+  await run(`printf 'FROM debian:bookworm-slim\\nCOPY deploy/ /\\nRUN ls %s' '${files}' | docker build --force-rm -t ${image} -f - . && docker rmi ${image}`, { cwd: clone });
+}
+
+const CHECKS = { service: checkService, view: checkSetView, experiments: checkExperiments, examples: checkExamples, manual: checkManual };
 const parts = process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...PAGES, ...CHECKS });
 
 checkOut();
