@@ -42,6 +42,12 @@ bool quiesce_mode_is_on(void) {
   return is_on;
 }
 
+void quiesce_mode_append_state(bson_t *reply) {
+  if (!is_on) return;
+  BSON_APPEND_BOOL(reply, "quiescing", true);
+  if (commanded_ms < 0) BSON_APPEND_BOOL(reply, "signaled", true);
+}
+
 // The cluster's daemons and tools may still connect. Replication, a router's cursors and `shardlet status` would
 // otherwise depend on the connections that happen to be open.
 static bool check_hello(struct request *r, const struct topology *topology, struct error *err) {

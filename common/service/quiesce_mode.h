@@ -24,6 +24,8 @@ struct quiesce_period quiesce_mode_begin_shutdown(void);
 // the operation is killed. The mode lasts until the process exits.
 void quiesce_mode_run(struct operation *op, struct topology *topology, int64_t end_ms);
 bool quiesce_mode_is_on(void);
+// Appends `quiescing` in quiesce mode, and also `signaled` if a signal has begun the shutdown. Does not yield.
+void quiesce_mode_append_state(bson_t *reply);
 // Works like topology_await(), but fails with ShutdownInProgress in quiesce mode. Call it after client_note().
 bool quiesce_mode_await_topology(struct request *r, struct topology *topology, struct error *err);
 

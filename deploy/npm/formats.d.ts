@@ -633,7 +633,7 @@ export interface MigrationEvent extends EventBase {
   ok: boolean;
   /** The time for which a successful migration blocked writes. It omits earlier attempts. */
   blockedMs?: number;
-  /** True if a former primary reports an attempt whose outcome it does not know. */
+  /** True if a former primary reports the attempt. `ok: false` and `blockedMs` are then inconclusive. */
   steppedDown?: boolean;
 }
 

@@ -37,7 +37,8 @@ void donor_log_steps(struct operation *op, struct migration_donor *d, const stru
   BSON_APPEND_UTF8(details, "from", d->sh->name);
   BSON_APPEND_UTF8(details, "note", committed ? "success" : "aborted");
   // This row can follow that of a later attempt, and the next primary may still find that this attempt has committed.
-  if (!committed && !repl_is_primary(d->sh->node.repl)) BSON_APPEND_BOOL(details, "steppedDown", true);
+  // That primary also unblocks the writes by itself, so the times of the last steps say nothing about them.
+  if (!repl_is_primary(d->sh->node.repl)) BSON_APPEND_BOOL(details, "steppedDown", true);
   if (err->code) BSON_APPEND_UTF8(details, "errmsg", error_text(err, op->arena));
   log_change_soon(op, d->sh, "moveChunk.from", d->request.ns, details);
 }

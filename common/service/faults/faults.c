@@ -220,7 +220,7 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   hold_append_state(r->op->loop, hold);
   BCON_APPEND(reply, "delayMs", BCON_INT64(delay_ms), "lagMs", BCON_INT64(lag_ms), "hold", BCON_DOCUMENT(hold));
   if (jitter_ms) BSON_APPEND_INT64(reply, "jitterMs", jitter_ms);
-  if (quiesce_mode_is_on()) BSON_APPEND_BOOL(reply, "quiescing", true);
+  quiesce_mode_append_state(reply);
   cut_append_state(r->op, reply);
   client_cut_append_state(r->op->arena, reply);
   write_blocks_append_state(reply);

@@ -62,7 +62,7 @@ static bool can_win(const struct electorate *e, const struct roster_daemon *d) {
   for (size_t i = 0; i < e->voters.n; i++) {
     const struct roster_daemon *voter = e->voters.items[i];
     bool is_ahead = e->roster->trusts_reports && link_report_lists(d->links, "ahead", voter->id);
-    n += reaches(e, d, voter) && (!is_ahead || votes_for(e, voter, true) >= e->majority);
+    n += reaches(e, d, voter) && !voter->member.abstains && (!is_ahead || votes_for(e, voter, true) >= e->majority);
   }
   return n >= e->majority;
 }
@@ -159,6 +159,7 @@ static enum set_condition judge_without_primary(const struct electorate *e, stru
     return v->mismatch ? SET_MISMATCHED : SET_NO_MAJORITY;
   for (size_t i = 0; i < e->voters.n; i++) {
     struct roster_daemon *d = e->voters.items[i];
+    if (takes_part(d) && d->member.abstains) daemon_list_add(e->roster->arena, &v->abstaining, d);
     if (!takes_part(d) || d->member.passive) continue;
     bool stands = !*d->member.ineligible;
     has_candidate |= stands;

@@ -53,6 +53,7 @@ struct set_verdict {
   struct daemon_list emptied;
   // If there is no primary, these members could be elected once their `ineligible` reason ends.
   struct daemon_list ineligible;
+  struct daemon_list abstaining; // if there is no primary, the available voters that cast no vote
   // If `point` is on, majority writes and index builds wait for these members. The lists are empty unless the set has a
   // primary with a write majority.
   struct daemon_list majority_awaits, index_awaits;

@@ -26,6 +26,7 @@ void member_facts_read(struct member_facts *s, const char *host, struct member_r
   if (replies.faults) {
     s->stalled = doc_bool(replies.faults, "stalled", false);
     s->locked = doc_bool(replies.faults, "fsyncLocked", false);
+    s->abstains = doc_bool(replies.faults, "signaled", false);
     s->low_disk = doc_bool(replies.faults, "lowDiskSpace", false);
     s->lagging = doc_i64(replies.faults, "lagMs", 0) > 0;
     bson_strncpy(s->ineligible, doc_str(replies.faults, "ineligible", ""), sizeof s->ineligible);

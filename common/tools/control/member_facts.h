@@ -17,6 +17,7 @@ struct member_facts {
   bool stalled;  // by `shardlet stall`
   bool locked;   // by fsyncLock
   bool lagging;  // by `shardlet lag`. An observer that measures a lag sets this field too.
+  bool abstains; // it replicates but casts no vote, because a signal has begun its quiesce mode
   bool low_disk; // it has too little disk space to accept writes as a primary
 
   char ineligible[64]; // why it does not stand for election now, such as "it is in maintenance mode", or ""

@@ -33,6 +33,7 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
   faults_copy_own(faults, to);
   copy_if_set(faults, "timers", to);
   copy_if_set(faults, "ineligible", to);
+  copy_if_set(faults, "signaled", to);
   copy_if_set(faults, "indexBuildWaits", to);
   copy_if_set(faults, "lacksShardList", to);
   copy_if_set(faults, "majorityPoint", to);

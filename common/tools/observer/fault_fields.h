@@ -11,7 +11,7 @@ void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
 // launcher stores none of them. Also copies pendingWrites, rollbacks, lowDiskSpace and secondaryDelaySecs (see probe.h)
 // if they are set.
 void faults_copy_own(const bson_t *faults, bson_t *to);
-// Copies the same fields, and also cutFrom, timers, ineligible, indexBuildWaits, majorityPoint, unreached,
+// Copies the same fields, and also cutFrom, timers, ineligible, signaled, indexBuildWaits, majorityPoint, unreached,
 // frozenWaits, shardWaits, uninitiated and balancerObstacles.
 void faults_copy_all(const bson_t *faults, bson_t *to);
 // Appends the array `daemons` of the event `launcher`, with [host, name, state, cutFrom, pid, timers] for each member of

@@ -249,6 +249,11 @@ static bool excuses_unreached(const struct member_watch *m, const char *host, in
   return peer->present_ms <= m->status_ms - failing_ms || peer->present_ms - disturbed_ms < LINK_SILENT_MS;
 }
 
+bool member_has_just_returned(const struct member_list *l, const char *host) {
+  const struct member_watch *m = find_watched(l, host);
+  return m && m->absent_ms && m->present_ms - m->absent_ms < LINK_SILENT_MS;
+}
+
 static void append_faults(struct arena *a, struct member_watch *m, bson_t *fields) {
   const struct daemon_state *own = map_gets(m->list->observer->picture->by_id, m->host);
   struct bson_array unreached = {.bson = arena_bson(a)};

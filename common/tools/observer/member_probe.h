@@ -58,6 +58,8 @@ void member_await_peers(struct operation *op, const struct member_watch *m);
 // which looks like a fault of the network for a few seconds. Also returns true after the first timeout of a member
 // that its peers still hear. Call it after each probe. Does not yield.
 bool member_is_in_transition(struct member_watch *m);
+// Returns true if the member is absent, or was so recently that a monitor may not have noticed its return. Does not yield.
+bool member_has_just_returned(const struct member_list *l, const char *host);
 // Adds the event `member` if the state has changed or a keyframe is due. Does not yield.
 void member_tell(struct arena *a, struct member_watch *m);
 // Returns true if `a` knows more about the replica set than `b`, which may be NULL. Both must have a status.

@@ -120,6 +120,8 @@ static const char *condition_text(struct arena *a, const struct set_verdict *v, 
     const struct roster_daemon *d = v->ineligible.items[i];
     text = arena_printf(a, "%s %s cannot be elected, because %s.", text, d->name, d->member.ineligible);
   }
+  for (size_t i = 0; !v->can_elect && i < v->abstaining.n; i++)
+    text = arena_printf(a, "%s %s does not vote, because it is shutting down.", text, v->abstaining.items[i]->name);
   return text;
 }
 
@@ -204,7 +206,8 @@ bool router_misses(const struct picture *p, const struct daemon_state *router, c
   if (!router || !primary) return false;
   if (daemons_are_cut(router, primary)) return true;
   if (router == p->observer) return primary->peers_see != NULL;
-  return !failure_text(router->state) && link_report_lists(router->faults, "unreached", primary->id);
+  // A primary without a link report has just started, so the router may not have tried to reach it since.
+  return primary->links && !failure_text(router->state) && link_report_lists(router->faults, "unreached", primary->id);
 }
 
 const char *router_route_text(struct arena *a, const struct picture *p, const struct daemon_state *router) {

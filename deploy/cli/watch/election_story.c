@@ -300,13 +300,22 @@ static const char *refusal_text(const struct search *s, const struct daemon_stat
                       doc_bool(answer, "preVote", false) ? "pre-vote" : "vote", because);
 }
 
-// Returns the voter's last refusal of the candidate during this election, or NULL.
+// Returns the term of the last primary that the winner has known, or 0.
+static int64_t former_term(const struct search *s) {
+  const bson_t *r;
+  for (size_t age = s->won_age + 1; (r = record_at(s->own, age)); age++)
+    if (is(r, "following") || is(r, "won")) return doc_i64(r, "term", 0);
+  return 0;
+}
+
+// Returns the voter's last refusal of the candidate during this election, or NULL. After a cut, a voter also answers the
+// delayed requests of earlier elections.
 static const bson_t *find_refusal(const struct search *s, const struct daemon_state *voter,
                                   const struct daemon_state *candidate) {
   const bson_t *r;
   for (size_t age = 0; (r = record_at(records_of(s, voter), age)) && time_of(r) >= s->began_ms; age++)
     if (is(r, "vote_answered") && !doc_bool(r, "granted", false) && has(r, "peer", candidate->id) &&
-        time_of(r) <= time_of(s->won))
+        time_of(r) <= time_of(s->won) && doc_i64(r, "forTerm", INT64_MAX) > former_term(s))
       return r;
   return NULL;
 }

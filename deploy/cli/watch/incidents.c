@@ -128,7 +128,7 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
                  strstr(error, "StaleConfig") ? " An earlier attempt may already have moved the range." : "", error);
     return;
   }
-  if (stepped_down) {
+  if (!ok && stepped_down) {
     output_event(
         &x->dated, "migration", fields,
         "A former primary of %s has left its attempt to migrate %s %s to %s. Its successor decides the outcome.", from,
@@ -143,8 +143,10 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
   int64_t blocked_ms = doc_i64(details, "step 5 of 6", 0) + doc_i64(details, "step 6 of 6", 0);
   BSON_APPEND_INT64(fields, "blockedMs", blocked_ms);
   struct attempts *attempts = attempts_of(x, a, event);
-  output_event(&x->dated, "migration", fields, "%s %s moved from %s to %s. Writes were blocked for %s%s.", ns, range,
-               from, to, duration_text(a, blocked_ms), attempts->count > 1 ? " in the last attempt" : "");
+  const char *blocked = stepped_down ? "Its donor lost its primary, so it is unknown how long writes were blocked"
+                                     : arena_printf(a, "Writes were blocked for %s%s", duration_text(a, blocked_ms),
+                                                    attempts->count > 1 ? " in the last attempt" : "");
+  output_event(&x->dated, "migration", fields, "%s %s moved from %s to %s. %s.", ns, range, from, to, blocked);
   attempts->count = 0;
 }
 

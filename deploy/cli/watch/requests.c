@@ -121,7 +121,10 @@ static void print_stories(struct arena *a, const struct stories *list, bool runn
         arena_printf(a, "%s%s on %s%s%s", s->count > 1 ? "up to " : "", duration_text(a, BSON_MAX(s->longest_ms, 1)),
                      doc_str(r, "server", ""), optional(a, r, "shape", ", filter ", ""),
                      optional(a, r, "comment", ", comment \"", "\""));
-    output_paragraph(clock_text(a, s->first_ms), arena_printf(a, "%s (%s)", subject_text(a, s), details));
+    // The time must be that of the request whose story follows, because the others can belong to an earlier failure.
+    const char *time = clock_text(a, doc_i64(r, "start", 0)), *first = clock_text(a, s->first_ms);
+    const char *since = strcmp(time, first) ? arena_printf(a, " since %s", first) : "";
+    output_paragraph(time, arena_printf(a, "%s%s (%s)", subject_text(a, s), since, details));
     output_paragraph("", doc_str(r, "text", ""));
     (void)puts("");
   }

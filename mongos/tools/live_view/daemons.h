@@ -6,14 +6,15 @@
 #define SHARDLET_MONGOS_LIVE_VIEW_DAEMONS_H
 
 #include "common/tools/control/discovery.h"
-#include "common/tools/observer/observer.h"
+#include "common/tools/observer/member_probe.h"
 #include "mongos/tools/live_view/internal.h"
 
 // The findings that one watcher needs from the other. The times are in loop_now_ms() time.
 struct view_survey {
   struct observer observer;
-  int64_t replied_ms;        // the last reply of any daemon
-  int64_t routers_probed_ms; // the start of the last complete round over the other routers, or 0
+  const struct member_list *members; // NULL unless they are being watched
+  int64_t replied_ms;                // the last reply of any daemon
+  int64_t routers_probed_ms;         // the start of the last complete round over the other routers, or 0
   size_t routers_replying, routers_failing;
   bool reaches_nobody;
   bool config_probed;  // `catalog_host` is valid

@@ -125,6 +125,7 @@ void watch_members(struct operation *op, struct view *v) {
   struct cluster_members l = {v,
                               {.observer = &v->survey->observer, .pause_ms = ASK_MS, .on_probe = on_probe, .ctx = &l}};
   int64_t next_list_ms = 0;
+  v->survey->members = &l.list;
   do {
     bool is_due = loop_now_ms(op->loop) >= next_list_ms || l.list.roster.keyframe != v->keyframe;
     if (!is_due)
@@ -132,6 +133,7 @@ void watch_members(struct operation *op, struct view *v) {
     else if (update_list(op, &l, v))
       next_list_ms = loop_now_ms(op->loop) + LIST_MS;
   } while (view_pause(op, v, ROUND_MS));
+  v->survey->members = NULL;
   member_list_close(op, &l.list);
   picture_await(v->survey->observer.picture, launcher_there());
   choose_catalog_host(&l.list, v->survey);

@@ -209,6 +209,19 @@ static void find_peers(struct operation *op, struct peers *peers) {
 
 // --- the events ---
 
+// A router that has not yet noticed a member's return would seem to have lost its route to that member.
+static const bson_t *without_returned(struct arena *a, const struct member_list *members, const bson_t *faults) {
+  struct bson_array unreached = {.bson = arena_bson(a)};
+  bson_t *rest = arena_bson(a);
+  const char *host;
+  if (!members || !faults) return faults;
+  for (struct array_reader r = array_at(faults, "unreached"); array_next_str(&r, &host);)
+    if (!member_has_just_returned(members, host)) bson_array_add_str(&unreached, host);
+  bson_copy_to_excluding_noinit(faults, rest, "unreached", NULL);
+  BSON_APPEND_ARRAY(rest, "unreached", unreached.bson);
+  return rest;
+}
+
 static void add_state(struct buf *to, struct arena *a, const char *name, const char *role, const bson_t *faults,
                       int64_t failed_ms) {
   buf_add_byte(to, '{');
@@ -232,7 +245,8 @@ static void tell_states(struct operation *op, const struct peers *peers, struct 
   for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
     if (p->retired) continue;
     buf_add_byte(&text, ',');
-    add_state(&text, op->arena, p->name, p->role, p->faults, p->replies ? 0 : p->failed_wall_ms);
+    const bson_t *faults = without_returned(op->arena, peers->view->survey->members, p->faults);
+    add_state(&text, op->arena, p->name, p->role, faults, p->replies ? 0 : p->failed_wall_ms);
   }
   buf_printf(&text, "]}");
   bson_t *event = bson_new_from_json((const uint8_t *)buf_str(&text), -1, NULL);

@@ -223,6 +223,23 @@ test('a migration names its collection, which the page can follow', () => {
   assert.equal(followed('shop.orders', 'test.big'), undefined);
 });
 
+test('a former primary does not know how long its migration has blocked writes', () => {
+  const { news } = pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.from', time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note: 'success', steppedDown: true } });
+  assert.match(news, /migrated from sh1 to sh2. Its donor lost its primary, so it is unknown/);
+});
+
+test('an outage has no upper bound until the last reply of the primary is known', () => {
+  const events = [{ type: 'launcher', daemons: [['shardlet-sh1a:27017', 'shardlet-sh1a', 'killed', []]] }, probe('sh1', 'b', 'primary', { term: 3, elected: 1900 })];
+  assert.doesNotMatch(pageAfter(...events).news, /at most/);
+  assert.match(pageAfter(...events, probe('sh1', 'a', 'unreachable', { answered: 1700 })).news, /for at most 200 ms/);
+});
+
+test('a member is back before it wins an election', () => {
+  const { history } = pageAfter(probe('sh1', 'b', 'unreachable'));
+  history.add({ ...probe('sh1', 'b', 'primary', { term: 3, elected: 2500 }), at: 2900 });
+  assert.deepEqual(history.moment(Infinity).news.slice(0, 2).map(n => n.mark), ['election', 'shardlet-sh1b back']);
+});
+
 test('a request that the donor rejects is no aborted migration', () => {
   const newsOf = (errmsg, bounds) => pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.from', time: 2000, ...bounds, details: { from: 'sh1', to: 'sh2', note: 'aborted', errmsg } }).news;
   assert.match(newsOf('StaleConfig: Not mine.'), /sh1 did not begin a migration of a.b to sh2\. An earlier attempt may already have moved the range\. StaleConfig/);

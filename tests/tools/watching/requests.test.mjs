@@ -208,3 +208,14 @@ for (const shards of [2, 0]) test(`a workload through failovers with ${shards} s
   }
   await compare();
 });
+
+test('similar requests are listed at the time of the request whose story is told', async t => {
+  const { app, run, list } = await setUp(t, { setParameter: { enableTestCommands: 1 } }), clock = r => new Date(r.start).toLocaleTimeString('en-GB');
+  for (const blockTimeMS of [300, 1500]) {
+    await app.db('admin').command({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['insert'], blockConnection: true, blockTimeMS } });
+    await insert(app, 1, 'blocked');
+    await sleep(1000);
+  }
+  const [first, longest] = (await list()).requests.filter(r => r.comment === 'blocked');
+  assert.match((await run()).join(' ').replace(/\s+/g, ' '), new RegExp(`${clock(longest)} insert on shop.c by shop, and 1 similar request since ${clock(first)}`));
+});

@@ -4,8 +4,11 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { launchCluster } from '../../support/cluster.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
+import { openPage } from '../../support/live-view.mjs';
 import { newFolder } from '../../support/outcome.mjs';
+import { expectExit } from '../../support/program.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { add } from '../../support/replica-set.mjs';
 import { has } from '../../support/suite-cluster.mjs';
@@ -202,6 +205,41 @@ test('the attempt of a deposed donor is not reported as a failed migration', asy
   await w.event('migration', { ok: true });
   donor.signal('SIGCONT');
   has(await w.event('migration', { ok: false }), { steppedDown: true });
+});
+
+test('a migration that commits before its donor steps down is reported as moved', async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { shards: 2, members: 3 }), admin = cluster.client.db('admin');
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: 'app.c', key: { _id: 1 } });
+  const w = await watch(t, '--uri', uri);
+  await run('hold migration committed');
+  const moved = admin.command({ moveChunk: 'app.c', find: { _id: 1 }, to: 'sh2' });
+  for (const line of ['hold --wait', 'step-down sh1', 'release']) await run(line);
+  await moved;
+  assert.match((await w.event('migration', { ok: true })).text, /moved from sh1 to sh2.*unknown how long/);
+  assert.match((await w.event('migration', { ok: false })).text, /^sh1 did not begin a migration/);
+});
+
+test('a router that has not noticed the end of a restart is not called cut off', async t => {
+  const cluster = await launchCluster({ members: 3, routers: 2 });
+  t.after(() => cluster.stop());
+  const { host } = (await cluster.status()).find(m => m.set === 'mongos'), page = await openPage(t, Number(host.split(':')[1]));
+  await page.event('roster');
+  for (const set of ['cfg', 'sh1', 'cfg']) {
+    await expectExit(0, ['restart', set, '--data', cluster.data]);
+    await sleep(2000);
+  }
+  assert.deepEqual(page.events.filter(e => e.type === 'verdict').flatMap(e => e.notes).filter(includes('cannot reach the primary')), []);
+});
+
+test('a member in quiesce mode does not count for an election', async t => {
+  const cluster = await launchCluster({ shards: 0, members: 3, realistic: true }), members = await cluster.status();
+  t.after(() => cluster.stop());
+  const { name, pid } = members.find(m => m.state === 'secondary'), w = await watch(t, '--data', cluster.data);
+  process.kill(pid, 'SIGTERM');
+  await w.event('quiesce');
+  await cluster.kill('rs0-primary');
+  await w.event('outage', { text: includes(`${name} does not vote`) });
 });
 
 test('status shows its router by the address that reached it', async t => {

@@ -34,11 +34,11 @@ function orderFor(now, m, at) {
 function faultOf(now, before, m, role, at) {
   if (before?.fault) {
     const isExplained = before.role === before.fault.role && causes[before.role]?.includes(role), fault = isExplained ? { ...before.fault, role } : before.fault;
-    return fault.exact || fault.gapMs || !m.answered ? fault : { ...fault, at: Math.min(fault.at, m.answered) };
+    return fault.exact || fault.gapMs || !m.answered ? fault : { ...fault, at: Math.min(fault.at, m.answered), bounded: true };
   }
   const order = orderFor(now, before, at), gapMs = recentGapMs(now, at);
   if (gapMs && Math.max(order?.at ?? 0, m.answered ?? 0) < (now.gap?.to ?? 0)) return { id: at, at, exact: false, role, term: 0, replacedAt: 0, gapMs };
-  return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, role, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
+  return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, bounded: !!order || !!m.answered, role, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
 }
 
 /** @param {Moment} now @param {Daemon | undefined} before @param {Daemon & {peersSee?: string}} d @param {string} [action] of a page */

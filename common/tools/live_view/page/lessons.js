@@ -141,7 +141,7 @@ function failoverLesson({ at, moment, run: { member = '', evidence: { failure, m
   const gap = (failure.replacedAt || primary.elected || 0) - failure.at, { writer } = moment;
   /** @type {Part[]} */
   const steps = [[`primary ${member} ${failure.role}`, 'bad'], ['→']];
-  if (gap > 0) steps.push([`no primary for ${failure.exact ? '' : 'at most '}${duration(gap)}`, 'chip'], ['→']);
+  if (gap > 0 && failure.bounded) steps.push([`no primary for ${failure.exact ? '' : 'at most '}${duration(gap)}`, 'chip'], ['→']);
   steps.push([primary.term > failure.term ? `${primary.name} elected for term ${primary.term}` : `${primary.name} is still the primary`, 'good']);
   const effects = [mostWaiting ? `${many(mostWaiting, 'write')} waited.` : '', isAway(m.role) || m === primary ? '' : `${member} is back as a ${m.role}.`].join(' ').trim();
   const href = setViewUrl(m.set, failure.at);

@@ -55,6 +55,7 @@ function changeText(e, moment) {
         const doubt = /StaleConfig/.test(d.errmsg) ? ' An earlier attempt may already have moved the range.' : '';
         return [`${d.from} did not begin a migration of ${e.ns} to ${d.to}.${doubt} ${d.errmsg ?? ''}`, 'request rejected', !doubt];
       }
+      if (d.steppedDown && d.note === 'success') return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to}. Its donor lost its primary, so it is unknown how long writes were blocked.`, 'migration'];
       if (d.steppedDown) return [`A former primary of ${d.from} has left its attempt to migrate ${range} of ${e.ns} to ${d.to}. Its successor decides the outcome.`, 'migration interrupted', true];
       if (/ChunkTooBig|Cannot move chunk: the maximum/.test(d.errmsg)) return [`The chunk ${range} of ${e.ns} is too large to migrate (ChunkTooBig).`, 'chunk too big', true];
       if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
@@ -106,7 +107,7 @@ function memberNews(before, after, at) {
       if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.fault.role}`, bad: true, failover });
       if (m.role !== was.role && m.role !== m.fault.role) news = withLine(news, noticed(after, lineAt(at, `${m.name} ${faultText[m.role]}.`, `${m.name} ${m.role}`, true)));
     }
-    if (isAway(was.role) && !isAway(m.role)) news = withLine(news, noticed(after, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false }));
+    if (isAway(was.role) && !isAway(m.role)) news = withLine(news, noticed(after, { id: `${m.name} back ${at}`, at: m.elected && m.elected > was.since ? Math.min(at, m.elected - 1) : at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false }));
     if (m.role === 'primary' && m.found === 'primary' && (was.term !== m.term || was.found === 'secondary')) {
       const text = `${m.name} won the election of ${setText(m.set)} for term ${m.term}.`;
       news = withLine(news, { id: `${m.set} term ${m.term}`, at: m.elected || at, text, mark: 'election', bad: false, failover: m.set });

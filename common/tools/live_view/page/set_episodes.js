@@ -192,10 +192,15 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
 }
 
 /** Returns true if there is evidence that the last known primary has lost its role. @param {Survey} survey @param {Reign} reign @param {Fact[]} facts since its election */
-function isOver({ recording, lives }, reign, facts) {
+function isOver({ lives }, reign, facts) {
   const life = lives.get(reign.host), { role, term } = life?.roleAt(Infinity) ?? {}, holdsOffice = role === 'primary' || (role === 'elected' && !reign.served);
   if (facts.some(f => f.term > reign.term) || (role !== 'unknown' && (!holdsOffice || term !== reign.term))) return true;
-  if (life?.absences.some(a => a.kind === 'exited' && a.from > reign.t && a.to === Infinity)) return true;
+  return !!life?.absences.some(a => a.kind === 'exited' && a.from > reign.t && a.to === Infinity);
+}
+
+/** Returns true if the members still suspect the last known primary. @param {Survey} survey @param {Reign} reign @param {Fact[]} facts since its election */
+function isDoubted({ recording, lives }, reign, facts) {
+  const life = lives.get(reign.host);
   const doubters = [...new Set(facts.filter(isSuspicion).map(f => f.host))].filter(host => {
     const last = facts.findLast(f => f.host === host && (isSuspicion(f) || f.kind === 'following'));
     return last?.kind !== 'following';
@@ -233,7 +238,9 @@ export function episodesOf(recording) {
     // Without the winner's record, a term that has left no record can have had a primary too.
     const hasGap = known && next && !next.won && next.term > known.term + 1 && !facts.some(f => f.term > known.term && f.term < next.term);
     const old = known && !hasGap && !entryTerms.some(isMissed) ? known : undefined, happened = next ? !!old || !!next.won : old && isOver(survey, old, between);
-    const onset = happened ? onsetOf({ recording, lives, facts: between, old, next }) : undefined;
+    const found = happened || (old && isDoubted(survey, old, between)) ? onsetOf({ recording, lives, facts: between, old, next }) : undefined;
+    // A suspicion without a cause is outdated: the primary has committed since, and the doubters' next records are still missing.
+    const onset = !happened && found?.cause === 'unknown' && found.late ? undefined : found;
     if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))).filter(d => !onset || (d.end ?? 0) < onset.heard));
     if (onset) outlines.push({ kind: next ? 'failover' : 'outage', old, next, ...onset });
   }

@@ -29,9 +29,10 @@
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, Size>, totals: Record<string, number>, orphans: OldCopy[],
  *   narration?: {sentence: [string, string], at: number}}} Collection
- * @typedef {{id: number, at: number, exact: boolean, role: string, term: number, replacedAt: number, successor?: string, gapMs?: number}} Fault
+ * @typedef {{id: number, at: number, exact: boolean, bounded?: boolean, role: string, term: number, replacedAt: number, successor?: string, gapMs?: number}} Fault
  *   `term` is 0 unless the member is known to have been the primary. `role` describes the failure with which the member's absence began.
- *   `gapMs` is the length of a gap in the router's observation during which it may have begun.
+ *   `gapMs` is the length of a gap in the router's observation during which it may have begun. `bounded` is true if it did not begin
+ *   before `at`, which is not yet so if only the launcher has reported it.
  * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
  *   fault?: Fault, votes?: boolean, peersSee?: string, pendingWrites?: number, rollbacks?: Rollback[]}} Member
  * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.

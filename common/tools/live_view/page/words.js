@@ -68,7 +68,7 @@ export const isAway = role => role in faultText;
 
 /** Says how long the failure of a member left its set without a primary. Returns '' if that does not apply yet. @param {Member} m */
 export function outageText({ set, fault }) {
-  if (!fault?.replacedAt) return '';
+  if (!fault?.replacedAt || !fault.bounded) return '';
   return `There was no primary in ${setText(set)} for ${fault.exact ? '' : 'at most '}${duration(Math.max(1, fault.replacedAt - fault.at))}.`;
 }
 

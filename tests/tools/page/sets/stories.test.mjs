@@ -245,6 +245,10 @@ test('a request can hang only if no connection has closed', () => {
   assert.doesNotMatch(textOf(story), /can hang/);
 });
 
+test('a resumed primary has not lost its role while the records of its followers are missing', () => {
+  assert.equal(storiesIn(eventsOf('late-followers')).at(-1).headline[0], 'rs0-1 was paused for 3.5 s, and kept its role');
+});
+
 test('a return without a record is unknown', () => {
   const { host } = three.find(e => e.name === 'sh1-1');
   says(storyAfter(three.filter(e => e.host !== host || e.type !== 'history'), 2), /No record shows a return of sh1-1 in term 3/);

@@ -18,7 +18,8 @@
 // States: P is a primary, O is a primary of an older term, s runs, - is down, i is cut off, m is mismatched,
 //         l lags, S and L are a stalled and a locked primary, and x is a stalled secondary. D and d are a primary and
 //         a secondary without disk space, y has just started, and o lacks writes that the others have.
-//         f is a secondary whose disk is completely full, and j is in its initial sync.
+//         f is a secondary whose disk is completely full, j is in its initial sync, and q is in quiesce mode after
+//         a signal.
 struct example {
   const char *kinds, *states;
   const char *cuts; // "ab" is an injected cut, "a-b" a lost link, "a>b" a lost direction, and "a~b" a brief silence
@@ -37,6 +38,7 @@ static struct member_replies replies_of(struct arena *a, const char *host, char 
   BCON_APPEND(faults, "stalled", BCON_BOOL(state == 'S' || state == 'x'), "fsyncLocked", BCON_BOOL(state == 'L'),
               "lagMs", BCON_INT64(state == 'l'), "lowDiskSpace", BCON_BOOL(state == 'D' || state == 'd'));
   if (state == 'f') BSON_APPEND_UTF8(faults, "ineligible", "its disk is full");
+  if (state == 'q') BSON_APPEND_BOOL(faults, "signaled", true);
   BCON_APPEND(config, "members", "[", "{", "host", BCON_UTF8(host), "priority", BCON_DOUBLE(priority), "votes",
               BCON_INT32(kind != 'n'), "hidden", BCON_BOOL(kind == 'h'), "arbiterOnly", BCON_BOOL(kind == 'a'), "}",
               "]");
@@ -101,6 +103,8 @@ static const struct example examples[] = {
     {"eee", "Pss", "ab ac", "electing", "", "", ""},
     {"eee", "Pss", "ab ac bc", "partitioned", "", "", ""},
     {"ezz", "sss", "ab ac", "partitioned", "", "", ""},
+    {"eee", "-qs", "", "partitioned", "", "", ""},
+    {"eee", "Pq-", "", "writable", "a", "", "c"},
     {"ezh", "-ss", "", "no candidate", "", "", ""},
     {"tfz", "-ss", "", "electing", "", "", ""},
     {"eza", "-ss", "", "no candidate", "", "", ""},
