@@ -23,11 +23,13 @@ enum { CAUSE_WAIT_MS = 3000 };
 enum { RECORDS_WAIT_MS = 1000 };  // and this long for the records of the other members
 enum { ELECTION_WAIT_MS = 8000 }; // a set that can elect a primary gets this long before its outage is reported
 enum { HEARTBEAT_GAP_MS = 2000 }; // a member that has not heard from its primary for this long has lost it
+enum { CLOCK_ERROR_MS = 200 };    // of the estimated difference between this clock and the observer's
 
 struct reported_set {
   const struct daemon_state *primary; // the last one, even if it has failed since
   int64_t term;                       // 0 if it is unknown
   int64_t last_reply_ms;              // of that primary if it has failed, and otherwise 0
+  int64_t vacant_ms;                  // the observer's wall time at which no primary was found any more, or 0
   int64_t waits_since_ms;             // for the cause of an election, or 0
   int64_t unwritable_since_ms;        // or 0
   int64_t outage_ms;                  // the wall time at which that condition began
@@ -64,7 +66,7 @@ static struct reported_set *reported_set(struct transitions *t, const char *name
 static void adopt_primary(struct reported_set *s, const struct daemon_state *primary) {
   s->primary = primary;
   s->term = failure_text(primary->probed) ? 0 : primary->term;
-  s->last_reply_ms = s->waits_since_ms = 0;
+  s->last_reply_ms = s->vacant_ms = s->waits_since_ms = 0;
 }
 
 static bool waits_for_cause(struct reported_set *s, const struct daemon_state *primary) {
@@ -91,6 +93,16 @@ static int64_t outage_start_ms(const struct reported_set *s, const struct daemon
   return s->lost_majority || was_unheard ? followed_ms : s->last_reply_ms;
 }
 
+// Returns an upper bound for the time without a primary, or 0. The winner's last message may not come from a serving
+// primary, because a cut delays messages and a winner can fail to serve. A bound must therefore cover the observed vacancy.
+static int64_t outage_bound_ms(const struct reported_set *s, const struct daemon_state *successor,
+                               const struct election_story *story) {
+  int64_t start_ms = outage_start_ms(s, successor, story), ms = start_ms ? successor->elected_ms - start_ms : 0;
+  int64_t least_ms = s->vacant_ms ? successor->elected_ms - s->vacant_ms - CLOCK_ERROR_MS : 0;
+  if (story->since_heard_ms && story->since_heard_ms >= least_ms) ms = BSON_MIN(ms, story->since_heard_ms);
+  return ms >= least_ms ? ms : 0;
+}
+
 // The time of a failure is often an upper bound, and the election must not seem to precede it.
 static int64_t election_date_ms(struct transitions *t, const struct reported_set *s, const struct daemon_state *primary,
                                 const struct election_story *story) {
@@ -112,9 +124,8 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
   if (waits_for_records(s, &story)) return;
   struct output out = output_dated(t->out, election_date_ms(t, s, primary, &story));
   bson_t *fields = daemon_fields(a, primary);
-  int64_t start_ms = outage_start_ms(s, primary, &story), outage_ms = start_ms ? primary->elected_ms - start_ms : 0;
+  int64_t outage_ms = outage_bound_ms(s, primary, &story);
   const char *term = "", *outage = "";
-  if (story.since_heard_ms) outage_ms = BSON_MIN(outage_ms, story.since_heard_ms);
   adopt_primary(s, primary);
   s->lost_majority = false;
   if (s->term) {
@@ -176,6 +187,7 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   struct reported_set *s = reported_set(t, set);
   const struct daemon_state *primary = picture_primary(t->picture, set);
   if (s->primary && s->primary->answered_ms && !s->last_reply_ms) s->last_reply_ms = s->primary->answered_ms;
+  if (!primary && !s->vacant_ms) s->vacant_ms = clock_wall_ms() - t->picture->clock_offset_ms;
   const struct roster *members = picture_roster(a, t->picture, set);
   struct set_verdict v = health_judge(members, set);
   lost_links_report(t->out, t->picture, members, &v, set_text(set), &s->links);

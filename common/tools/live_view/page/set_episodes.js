@@ -241,7 +241,9 @@ export function episodesOf(recording) {
     const found = happened || (old && isDoubted(survey, old, between)) ? onsetOf({ recording, lives, facts: between, old, next }) : undefined;
     // A suspicion without a cause is outdated: the primary has committed since, and the doubters' next records are still missing.
     const onset = !happened && found?.cause === 'unknown' && found.late ? undefined : found;
-    if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))).filter(d => !onset || (d.end ?? 0) < onset.heard));
+    // A suspicion that lasts until the primary has lost its majority belongs to that failover.
+    const isSeparate = (/** @type {Outline} */ d) => !onset || ((d.end ?? 0) < onset.heard && (onset.trigger?.reason !== 'no_majority' || between.some(f => f.kind === 'following' && f.t === d.end)));
+    if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))).filter(isSeparate));
     if (onset) outlines.push({ kind: next ? 'failover' : 'outage', old, next, ...onset });
   }
   return outlines.map((outline, i) => episodeOf(survey, outline, outlines.slice(i + 1).find(o => o.kind !== 'doubt')?.heard ?? Infinity));

@@ -228,8 +228,10 @@ export class Wording {
     const { next, rounds, final, asked, voters } = this.e, failed = this.memberRounds.filter(r => r !== final && r.t >= asked);
     const withheld = this.withheld(), abstains = withheld?.text;
     const unanswered = failed.length > 0 && failed.every(r => !refusalsOf(r).length && r.ballots.every(b => b.preVote && b.recorded && b.replies.filter(x => wasCounted(b, x)).length + 1 < majorityOf(voters)));
+    const ignored = this.e.facts.find(f => f.kind === 'vote_ignored' && f.t >= asked && f.t <= (next?.t ?? Infinity));
+    const held = ignored && `${this.name(ignored.host)} ignored ${this.name(ignored.peer)}, because a restarted primary must wait for the failover time.`;
     if (!next) {
-      const why = unanswered ? `Too few members answer, and a candidate needs ${majorityOf(voters)} of ${voters} votes.` : this.refusals(asked, Infinity);
+      const why = held ?? (unanswered ? `Too few members answer, and a candidate needs ${majorityOf(voters)} of ${voters} votes.` : this.refusals(asked, Infinity));
       return [rounds.length ? 'No record shows a new primary' : 'No record shows an election', join(why, abstains) || 'A member needs the votes of a majority, and it must be running to ask for them.'];
     }
     if (voters === 1) return [`${this.next} elects itself`, 'It is the only voter, so its own vote is a majority.'];
@@ -240,6 +242,7 @@ export class Wording {
     if (split) return [title, 'Several candidates competed at first, and each member votes only once in a term. Random timers break such a tie.'];
     if (!final) return [title, 'No record shows the votes.'];
     if (this.refusals(asked, Infinity)) return [title, this.refusals(asked, Infinity)];
+    if (held) return [title, held];
     if (unanswered && failed.some(r => repliesOf(r).some(x => x.granted === undefined))) return [title, 'Too few members answered an earlier pre-vote.'];
     if (failed.length) return [title, 'Another round had no known winner.'];
     if (this.isSmooth) return [title, 'It has the whole log, and asks for votes without a pre-vote.'];

@@ -115,6 +115,7 @@ const pageRules = compile([
   [`${NAME} was elected in term ${N}`, (f, name, term) => (f.won = f.truth.find({ kind: 'won', name, term: numberOf(term) }, f.at - NEAR_MS, f.at + 10 * NEAR_MS)[0])],
   [`${NAMES} (?:was|were) not responding`, (f, names) => namesIn(names).every(name => f.isAway(name, f.at) || f.truth.find({ peer: name }, -Infinity, f.at + NEAR_MS).some(r => r.kind === 'timeout' || r.kind === 'connection_refused'))],
   [`${NAME} [a-z0 ]+, so it does not stand( at first)?`, (f, name, atFirst) => f.during({ name, kind: 'withheld' }).length && (atFirst || !f.truth.find({ name, kind: 'vote_requested' }, f.at, f.won?.at ?? f.now - 500).length)],
+  [`${NAME} ignored ${NAME}, because a restarted primary must wait for the failover time`, (f, name) => f.during({ kind: 'vote_ignored', name }).length],
   ['The election needed several rounds', f => new Set(f.during({ kind: 'vote_requested' }).filter(r => r.preVote || r.transfer).map(r => `${r.name} ${Math.round(r.at / 20)}`)).size > 1 || f.won.term > f.term + 1],
   ['Its closed port showed the fault at once, without an election timeout', f => !f.truth.find({ kind: 'timeout', reason: 'silence', term: f.term, name: f.won.name }, f.at, f.at + 1000).length && f.near({ kind: 'connection_refused' }).length],
   ['It kept running, but the others could not hear it, and waited for a timeout', f => f.truth.stateAt(f.old.name, f.at + 500) === 'running'],

@@ -249,6 +249,15 @@ test('a resumed primary has not lost its role while the records of its followers
   assert.equal(storiesIn(eventsOf('late-followers')).at(-1).headline[0], 'rs0-1 was paused for 3.5 s, and kept its role');
 });
 
+test('the members ignore a restarted primary until the failover time has passed', () => {
+  const events = eventsOf('early-return'), end = events.findIndex(e => e.records?.some(r => r.kind === 'new_term' && r.term === 3));
+  for (const part of [events.slice(0, end), events]) says(storyAfter(part, 2), /rs0-\d ignored rs0-1, because a restarted primary must wait/);
+});
+
+test('a suspicion that costs the primary its majority has no story of its own', () => {
+  assert.deepEqual(storiesIn(eventsOf('repaired-cut')).map(story => story.id), ['after 0', 'after 2']);
+});
+
 test('a return without a record is unknown', () => {
   const { host } = three.find(e => e.name === 'sh1-1');
   says(storyAfter(three.filter(e => e.host !== host || e.type !== 'history'), 2), /No record shows a return of sh1-1 in term 3/);
