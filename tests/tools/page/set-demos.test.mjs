@@ -31,8 +31,9 @@ for (const [kind, shards] of [['a cluster', 2], ['a plain set', 0]]) {
       assert.deepEqual([run.state, run.set, run.all('order').map(e => [e.action, e.member])], ['ended', set, [[name, before.name]]]);
       assert.ok(run.all('member').some(e => e.role === 'primary' && e.set === set && e.host !== before.host));
       assert.deepEqual(run.all('writer_checked').map(e => e.lost), [0]);
-      const { previous, longest } = run.all('writer_set').filter(e => e.set === set).sort((a, b) => b.longest.ms - a.longest.ms)[0];
-      assert.ok(previous.sentAt + previous.ms <= longest.sentAt + longest.ms);
+      // In another report, the longest time without an acknowledgement can follow the slowest insert.
+      const endOf = insert => insert.sentAt + insert.ms;
+      assert.ok(run.all('writer_set').some(e => e.set === set && e.previous && endOf(e.previous) < endOf(e.longest)));
       await isWhole();
     }
     assert.match((await page.demo('lag')).error, /`shardlet up (--members 3|--shards 0) --realistic`/);

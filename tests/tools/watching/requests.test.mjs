@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly, quickOr, quickToo } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { shardlet, watch } from '../../support/watching.mjs';
 
@@ -212,7 +213,7 @@ for (const shards of [2, 0]) test(`a workload through failovers with ${shards} s
 test('similar requests are listed at the time of the request whose story is told', async t => {
   const { app, run, list } = await setUp(t, { setParameter: { enableTestCommands: 1 } }), clock = r => new Date(r.start).toLocaleTimeString('en-GB');
   for (const blockTimeMS of [300, 1500]) {
-    await app.db('admin').command({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['insert'], blockConnection: true, blockTimeMS } });
+    await failPoint(app, 'failCommand', { failCommands: ['insert'], blockConnection: true, blockTimeMS }, { times: 1 });
     await insert(app, 1, 'blocked');
     await sleep(1000);
   }
