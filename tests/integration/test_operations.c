@@ -25,8 +25,8 @@ enum {
   DOCUMENTS = 2000
 };
 
-// A filter that takes about a millisecond a document, and one that takes a hundred.
-#define SLOW SLOW_BY("6000")
+// SLOW takes a few milliseconds for each document, so even a fast machine cannot exhaust a cursor within its time limit.
+#define SLOW SLOW_BY("60000")
 #define VERY_SLOW SLOW_BY("300000")
 #define SLOW_BY(n)                                                                                                     \
   "{'$expr':{'$gt':[{'$reduce':{'input':{'$range':[0," n "]},'initialValue':0,'in':{'$add':['$$value','$$this']}}},"   \
