@@ -87,6 +87,8 @@ void donor_read_counts(struct migration_donor *d, const bson_t *report);
 void donor_log(struct operation *op, struct migration_donor *d, const char *what);
 void donor_log_commit(struct operation *op, struct migration_donor *d);
 void donor_log_steps(struct operation *op, struct migration_donor *d, const struct error *err);
+// Queues the outcome of a migration that the recovery has finished, because a donor that dies logs no end.
+void donor_log_recovery(struct operation *op, struct shard *sh, const struct coordinator_doc *d);
 
 // --- donor_commit.c ---
 

@@ -26,6 +26,13 @@ void donor_log_commit(struct operation *op, struct migration_donor *d) {
   log_bounds(op, d, "moveChunk.commit", counts);
 }
 
+void donor_log_recovery(struct operation *op, struct shard *sh, const struct coordinator_doc *d) {
+  bson_t *details = arena_bson(op->arena);
+  BCON_APPEND(details, "min", BCON_DOCUMENT(d->min), "max", BCON_DOCUMENT(d->max), "from", BCON_UTF8(d->donor), "to",
+              BCON_UTF8(d->recipient), "note", BCON_UTF8(d->decision == DECISION_COMMITTED ? "success" : "aborted"));
+  log_change_soon(op, sh, "moveChunk.recovered", d->ns, details);
+}
+
 void donor_log_steps(struct operation *op, struct migration_donor *d, const struct error *err) {
   bson_t *details = arena_bson(op->arena);
   bool committed = d->doc.decision == DECISION_COMMITTED;

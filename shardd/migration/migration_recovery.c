@@ -69,7 +69,11 @@ bool migration_decide_all_of(struct operation *op, struct shard *sh, const char 
 
 static bool finish_one(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
   if (d->decision == DECISION_NONE) return metadata_refresh(op, sh->metadata, d->ns, err); // decides, one at a time
-  return decision_deliver(op, sh, d, err);
+  if (!decision_deliver(op, sh, d, err)) return false;
+  // The recovery and a new migration can finish the same document side by side.
+  if (memcmp(sh->migrations->recovered, d->id, 16) != 0) donor_log_recovery(op, sh, d);
+  memcpy(sh->migrations->recovered, d->id, 16);
+  return true;
 }
 
 // One round over all of them. *left: how many are not over.

@@ -29,6 +29,7 @@ struct migrations {
   struct migration_recipient *recipient;      // the incoming migration, or NULL
   struct migration_recipient *last_recipient; // the previous one, whose status the donor may still query, or NULL
   uint8_t called_off[16];                     // the last migration whose decision arrived while it was not running
+  uint8_t recovered[16];                      // the last migration whose outcome the recovery has logged
   struct move *ordered;                       // the running moveCollection commands (ddl/move_collection.c)
   struct map *holds;                          // namespace -> the number of unreleased calls of migrations_hold()
   bool recovering;                            // the fiber of migration_recover_soon() is running

@@ -102,6 +102,16 @@ static const char *bound_text(const bson_t *event, const char *field) {
   return doc_doc(event, field, &bound) ? doc_str(&bound, "1", "?") : "?";
 }
 
+static const char *short_range_text(struct arena *a, const bson_t *event) {
+  return arena_printf(a, "[%s, %s)", bound_text(event, "min"), bound_text(event, "max"));
+}
+
+static const char *moved_range_text(struct arena *a, const bson_t *event, const bson_t *details) {
+  bson_t min;
+  bool is_compound = doc_doc(details, "min", &min) && bson_count_keys(&min) > 1;
+  return is_compound ? chunk_range_text(a, details, false) : short_range_text(a, event);
+}
+
 static struct attempts *attempts_of(struct incidents *x, struct arena *a, const bson_t *event) {
   const char *chunk = arena_printf(a, "%s %s", doc_str(event, "ns", ""), bound_text(event, "min"));
   uint64_t hash = fnv1a_64(FNV1A_64_BASIS, chunk, strlen(chunk));
@@ -112,13 +122,11 @@ static struct attempts *attempts_of(struct incidents *x, struct arena *a, const 
 
 static void report_migration(struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
   const char *ns = doc_str(event, "ns", ""), *from = doc_str(details, "from", ""), *to = doc_str(details, "to", "");
-  const char *range = arena_printf(a, "[%s, %s)", bound_text(event, "min"), bound_text(event, "max"));
+  const char *range = moved_range_text(a, event, details);
   bool ok = !strcmp(doc_str(details, "note", ""), "success");
   bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "ns", BCON_UTF8(ns), "range", BCON_UTF8(range), "from", BCON_UTF8(from), "to", BCON_UTF8(to),
-              "ok", BCON_BOOL(ok));
-  bson_t min;
-  if (doc_doc(details, "min", &min) && bson_count_keys(&min) > 1) range = chunk_range_text(a, details, false);
+  BCON_APPEND(fields, "ns", BCON_UTF8(ns), "range", BCON_UTF8(short_range_text(a, event)), "from", BCON_UTF8(from),
+              "to", BCON_UTF8(to), "ok", BCON_BOOL(ok));
   bool stepped_down = doc_bool(details, "steppedDown", false);
   const char *error = doc_str(details, "errmsg", "it was aborted.");
   if (stepped_down) BSON_APPEND_BOOL(fields, "steppedDown", true);
@@ -156,7 +164,8 @@ static const char *key_text(struct arena *a, const bson_t *details, const char *
 }
 
 // Returns NULL for a row that needs no line.
-static const char *catalog_text(struct arena *a, const char *what, const char *ns, const bson_t *details) {
+static const char *catalog_text(struct arena *a, const bson_t *event, const bson_t *details) {
+  const char *what = doc_str(event, "what", ""), *ns = doc_str(event, "ns", "");
   const char *shard = doc_str(details, "shard", "");
   if (!strcmp(what, "shardCollection.start"))
     return arena_printf(a, "%s is being sharded by %s.", ns, key_text(a, details, "shardKey"));
@@ -167,6 +176,11 @@ static const char *catalog_text(struct arena *a, const char *what, const char *n
     return arena_printf(a, "The resharding of %s is in the state %s.", ns, doc_str(details, "newState", ""));
   if (!strcmp(what, "reshardCollection.end") || !strcmp(what, "refineCollectionShardKey.end"))
     return arena_printf(a, "The shard key of %s is now %s.", ns, key_text(a, details, "newKey"));
+  if (!strcmp(what, "moveChunk.recovered"))
+    return arena_printf(a, "%s has recovered its interrupted migration of %s %s to %s. %s",
+                        doc_str(details, "from", ""), ns, moved_range_text(a, event, details),
+                        doc_str(details, "to", ""),
+                        !strcmp(doc_str(details, "note", ""), "success") ? "The range has moved." : "It was aborted.");
   if (!strcmp(what, "movePrimary.end"))
     return arena_printf(a, "The primary shard of %s is now %s.", ns, doc_str(details, "to", "another shard"));
   if (!strcmp(what, "addShard")) return arena_printf(a, "The shard %s was added.", doc_str(details, "name", ""));
@@ -179,7 +193,7 @@ static void report_change(struct incidents *x, struct arena *a, const bson_t *ev
   const char *what = doc_str(event, "what", ""), *ns = doc_str(event, "ns", "");
   if (!strcmp(what, "moveChunk.start")) attempts_of(x, a, event)->count++;
   if (!strcmp(what, "moveChunk.from")) report_migration(x, a, event, details);
-  const char *text = catalog_text(a, what, ns, details);
+  const char *text = catalog_text(a, event, details);
   if (!text || (x->own_database && !strncmp(ns, x->own_database, strlen(x->own_database)))) return;
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "ns", BCON_UTF8(ns), "what", BCON_UTF8(what));

@@ -240,6 +240,12 @@ test('a member is back before it wins an election', () => {
   assert.deepEqual(history.moment(Infinity).news.slice(0, 2).map(n => n.mark), ['election', 'shardlet-sh1b back']);
 });
 
+test('a recovered migration is listed with its outcome', () => {
+  const newsOf = note => pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.recovered', time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note } }).news;
+  assert.match(newsOf('success'), /sh1 has recovered its interrupted migration .* to sh2\. The range has moved/);
+  assert.match(newsOf('aborted'), /to sh2\. It was aborted/);
+});
+
 test('a request that the donor rejects is no aborted migration', () => {
   const newsOf = (errmsg, bounds) => pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.from', time: 2000, ...bounds, details: { from: 'sh1', to: 'sh2', note: 'aborted', errmsg } }).news;
   assert.match(newsOf('StaleConfig: Not mine.'), /sh1 did not begin a migration of a.b to sh2\. An earlier attempt may already have moved the range\. StaleConfig/);

@@ -63,6 +63,8 @@ function changeText(e, moment) {
       const took = duration(all) + heldText(moment, 'migration', e), scope = moment.attempts[chunkOf(e)] > 1 ? ' Both times cover only the last attempt.' : '';
       return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${took}. Writes were blocked for ${duration(steps[4] + steps[5])}.${scope}`, 'migration'];
     }
+    case 'moveChunk.recovered':
+      return [`${d.from} has recovered its interrupted migration of ${range} of ${e.ns} to ${d.to}. ${d.note === 'success' ? 'The range has moved.' : 'It was aborted.'}`, 'migration recovered'];
     case 'resharding.coordinator.transition': return d.newState in reshardingPhases ? [`The resharding of ${e.ns} ${reshardingPhases[d.newState]}.`, d.newState] : null;
     case 'reshardCollection.end': case 'refineCollectionShardKey.end':
       return [`The shard key of ${e.ns} changed from ${shell(d.oldKey)} to ${shell(d.newKey)}.`, 'new shard key'];
