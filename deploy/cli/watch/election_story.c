@@ -257,11 +257,28 @@ static const char *failure_notice_text(struct search *s, const bson_t *start) {
                       duration_text(a, silence_of(start)));
 }
 
+// Returns a sentence if the winner was not eligible when its timer first expired, and otherwise NULL.
+static const char *withheld_text(const struct search *s) {
+  static const char *const clauses[][2] = {
+      {"frozen", "it was frozen"}, {"priority", "it had priority 0"},  {"maintenance", "it was in maintenance mode"},
+      {"locked", "it was locked"}, {"disk_full", "its disk was full"},
+  };
+  const bson_t *r;
+  for (size_t age = s->won_age + 1; (r = record_at(s->own, age)) && time_of(r) >= s->began_ms; age++)
+    for (size_t i = 0; is(r, "withheld") && i < sizeof clauses / sizeof *clauses; i++)
+      if (has(r, "reason", clauses[i][0]))
+        return arena_printf(s->arena, "%s did not stand at first, because %s.", s->winner->name, clauses[i][1]);
+  return NULL;
+}
+
 static const char *cause_text(struct search *s, const bson_t *start) {
   if (!start) return NULL;
   s->began_ms = time_of(start);
   if (is(start, "transfer_received")) return handover_text(s, start);
-  if (doc_has(start, "peer") && doc_has(start, "silenceMs")) return failure_notice_text(s, start);
+  if (doc_has(start, "peer") && doc_has(start, "silenceMs")) {
+    const char *notice = failure_notice_text(s, start); // sets began_ms
+    return join_sentences(s->arena, notice, withheld_text(s));
+  }
   BSON_APPEND_UTF8(s->fields, "cause", "no primary");
   return arena_printf(s->arena, "%s knew no primary, so it stood for election.", s->winner->name);
 }

@@ -24,7 +24,8 @@ function explainer() {
   const failovers = new Map();
   for (const e of [...archive.sets.values()].flatMap(episodesOf).filter(x => x.met.length)) {
     const url = setViewUrl(e.recording.set, archive.origin + e.fault), [title] = new Wording(e).headline();
-    for (const r of e.met) failovers.set(r.id, { key: url, title, link: [e.next ? 'Replay the failover' : 'Show the outage', url] });
+    // A request that has met the failovers of two sets belongs to the set of its main wait.
+    for (const r of e.met.filter(x => !failovers.has(x.id) || !x.cause || x.cause.set === e.recording.set)) failovers.set(r.id, { key: url, title, link: [e.next ? 'Replay the failover' : 'Show the outage', url] });
   }
   const migrated = (/** @type {RequestRecord} */ r) => migrations.some(m => m.ns === r.ns && Math.abs(m.time - endOf(r)) < r.ms + 2000);
   return (/** @type {RequestRecord} */ r) => originOf(r, { failover: failovers.get(r.id), migrated: migrated(r), set: view.set });

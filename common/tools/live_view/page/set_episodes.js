@@ -50,6 +50,8 @@ import { onsetOf } from './set_onset.js';
 /** The members notice a failure within about this time after the last message. */
 const onsetMs = 1000;
 const failoverErrors = /HostUnreachable|Network|Socket|NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/;
+/** A request with such a main wait has not waited for a failover that merely overlaps it. */
+const unrelatedWaits = ['hold', 'criticalSection', 'lock', 'fsyncLock', 'session', 'ddl', 'delay', 'cut'];
 
 /** @param {Episode} e @returns {Routing | undefined} */
 function routingOf({ recording, heard, until, next, met }) {
@@ -73,7 +75,8 @@ function requestsMeeting({ recording, heard, until, old, next, comeback }) {
     // A client learns that it has lost its transaction only when it continues, and a transaction lives for a minute.
     if (s.errorName === 'NoSuchTransaction') return from < over + 60000;
     if (failoverErrors.test(s.errorName)) return from < (isOld ? Math.max(over, back) : over) + 1000;
-    return s.for === 'primary' ? from < over + 1000 : s.for !== 'newData' && !(r.awaits && s.for === 'reply') && s.ms >= 100 && from < over && from + s.ms > heard + 100;
+    if (s.for === 'primary') return from < over + 1000;
+    return !unrelatedWaits.includes(r.cause?.for) && s.for !== 'newData' && !(r.awaits && s.for === 'reply') && s.ms >= 100 && from < over && from + s.ms > heard + 100;
   }
   // A member's own reply is no step of its record.
   const stepsOf = (/** @type {RequestRecord} */ r) => (isPlain ? [...r.steps, { for: 'reply', on: r.server, start: r.ms, ms: 0, errorName: r.error }] : r.steps);

@@ -87,9 +87,10 @@ export class Wording {
 
   /** Returns a member that was not eligible when its timer expired, and the reason. @param {string} [host] */
   withheld(host) {
-    const { facts, next, rounds, fault, lives } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t >= fault && x.t <= (next?.t ?? Infinity) && x.host !== next?.host && x.host === (host ?? x.host));
+    const { facts, next, rounds, fault, lives } = this.e, all = facts.filter(x => x.kind === 'withheld' && x.t >= fault && x.t <= (next?.t ?? Infinity) && x.host === (host ?? x.host));
+    const f = all.find(x => x.host === next?.host) ?? all.at(0); // The winner's wait has delayed the election.
     const reason = f && (withheldReasons[f.reason] ?? 'is not eligible');
-    const mayStandLater = f && (!next || rounds.some(r => r.host === f.host) || lives.get(f.host)?.absences.some(a => a.to > f.t && a.from < next.t));
+    const mayStandLater = f && (!next || f.host === next.host || rounds.some(r => r.host === f.host) || lives.get(f.host)?.absences.some(a => a.to > f.t && a.from < next.t));
     return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand${mayStandLater ? ' at first' : ''}.` };
   }
 

@@ -177,6 +177,7 @@ const watchRules = compile([
   [`${NAME} stood for election ${SPAN} later`, (f, name, span) => isWinner(f, name) && f.closed.some(r => lasted(span, Math.max(0, roundsOf(f)[0].at - r.at)))],
   [`${NAME} stood for election after ${SPAN} of silence`, (f, name, span) => isWinner(f, name) && lasted(span, roundsOf(f)[0].silenceMs)],
   [`${NAME} needed several rounds, and began the last one after ${SPAN} of silence`, (f, name, span) => isWinner(f, name) && roundsOf(f).length > 1 && lasted(span, roundsOf(f).at(-1).silenceMs)],
+  [`${NAME} did not stand at first, because .*`, (f, name) => isWinner(f, name) && f.during({ name, kind: 'withheld' }).length],
   [`${NAME} knew no primary, so it stood for election`, (f, name) => isWinner(f, name) && roundsOf(f).length],
   [`${NAME} had stood still for ${SPAN} before it read the last message`, (f, name, span) => f.during({ name, kind: 'stood_still' }).some(r => lasted(span, r.ms))],
   [`${NAME} handed over to ${NAME}(?:, because (.*))?`, (f, name, peer, why) => f.during({ kind: 'transfer', name, peer, term: f.won.term - 1 }).some(r => !why || transferReasons[r.reason].test(why))],

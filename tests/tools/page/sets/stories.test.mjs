@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import v8 from 'node:v8';
 import { layOut } from '../../../../common/tools/live_view/page/set_layout.js';
 import { tabulate } from '../../../../common/tools/live_view/page/set_logs.js';
-import { START, hanging, listOf, record, retried, step, unsafe } from '../requests/records.mjs';
+import { START, hanging, listOf, migrated, record, retried, step, unsafe } from '../requests/records.mjs';
 import { FRAMES, measure, pictureProblems, readHistory, storiesIn, storyProblems, textOf } from './checks.mjs';
 
 v8.setFlagsFromString('--no-opt'); // In such a short run, the optimizing compiler costs more than it saves.
@@ -141,6 +141,12 @@ test('only a member that has asked for votes has a failed pre-vote', () => {
   assert.equal(story.steps[1].says[1], 'b notices the silence after 1,200 ms. b has priority 0, so it does not stand.');
 });
 
+test('a winner that was frozen at first explains the delay', () => {
+  const timeout = (ms, role) => [ms, 'c', 'timeout', 2, role, { peer: 'a', reason: 'silence', silenceMs: ms }];
+  says(storyAfter(scripted([timeout(1200, 'follower'), [1200, 'c', 'withheld', 2, 'follower', { reason: 'frozen' }], timeout(5000, 'candidate'), ...elected(5005, 'c', 3)]), 2),
+    /c is frozen, so it does not stand at first\./);
+});
+
 test('a member that returns just after the fault is not called absent', () => {
   const probe = (ms, role) => ({ type: 'member', at: 1e6 + ms, set: 'rs0', host: 'c', name: 'c', role });
   const paused = scripted([...elected(0, 'a', 2), [2500, 'b', 'timeout', 2, 'candidate', { peer: 'a', reason: 'silence', silenceMs: 1500 }],
@@ -233,7 +239,7 @@ test('a failover reports the requests that hang, fail or wait, and no others', (
   says(withRequests(3, retried(0.1), unsafe(0.2)), /1 request failed with HostUnreachable/);
   const refused = (set, seconds, errorName) => record(errorName, seconds, [step('reply', `${set}-3`, 0, 1, { error: 1, errorName })], { code: 1, error: errorName });
   says(withRequests(2, refused('sh1', 1, 'NoSuchTransaction')), /1 request failed with NoSuchTransaction/);
-  says(withRequests(2, refused('sh2', 1, 'NoSuchTransaction'), refused('sh1', -1, 'NoSuchTransaction'), refused('sh1', 0.01, 'DuplicateKey'), hanging(0)), /No record shows what the clients saw/);
+  says(withRequests(2, refused('sh2', 1, 'NoSuchTransaction'), refused('sh1', -1, 'NoSuchTransaction'), refused('sh1', 0.01, 'DuplicateKey'), hanging(0), migrated(-1)), /No record shows what the clients saw/);
 });
 
 test('a request can hang only if no connection has closed', () => {

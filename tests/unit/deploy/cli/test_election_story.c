@@ -54,9 +54,10 @@ static const struct election {
      "stoodAfterMs:1500",
      "w stood for election 30 ms later. w needed several rounds",
      2020},
-    {{{'w', 6100, TIMEOUT(1100)}, {'w', 6100, "'kind':'withheld'"}, {'w', 6500, TIMEOUT(1500)}},
+    {{{'w', 6100, TIMEOUT(1100)}, {'w', 6100, "'kind':'withheld','reason':'frozen'"}, {'w', 6500, TIMEOUT(1500)}},
      "noticedAfterMs:1100,stoodAfterMs:1500",
-     "for 1.1 s. w stood for election after 1.5 s of silence.|!several",
+     "for 1.1 s. w stood for election after 1.5 s of silence.|w did not stand at first, because it was "
+     "frozen.|!several",
      2020},
     {{{'w', 6500, "'reason':'retry'," TIMEOUT(1500)}}, "stoodAfterMs:1500", "several rounds|!stood", 2020},
     {{{'b', 6830, CLOSED(40)}, {'w', 6840, CLOSED(50)}, {'w', 6900, TIMEOUT(110)}},
