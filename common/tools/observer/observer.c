@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/fast_hash.h"
+#include "common/bson/doc_array.h"
 #include "common/net/security/security.h"
 #include "common/tools/control/problems.h"
 #include "common/tools/observer/client_waits.h"
@@ -88,10 +89,18 @@ static void add_cut_notes(struct arena *a, const struct picture *p, const char *
   }
 }
 
+static void add_client_cut_notes(struct arena *a, const struct daemon_state *d, struct bson_array *notes) {
+  bson_t cut;
+  if (d->removed || is_probe_failure(d->probed)) return;
+  for (struct array_reader r = array_at(d->faults, "clientCuts"); array_next_doc(&r, &cut);)
+    bson_array_add_str(notes, arena_printf(a, "%s is cut from %s.", d->name, client_cut_peer(a, &cut)));
+}
+
 static void add_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
   for (size_t i = 0; i < p->n; i++) {
     const char *route = p->daemons[i]->is_router ? router_route_text(a, p, p->daemons[i]) : NULL;
     if (route) bson_array_add_str(notes, arena_printf(a, "%s.", route));
+    add_client_cut_notes(a, p->daemons[i], notes);
     if (!picture_starts_set(p, i)) continue;
     const char *outage = set_outage_text(a, p, p->daemons[i]->set);
     if (outage) bson_array_add_str(notes, outage);

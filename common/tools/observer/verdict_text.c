@@ -26,6 +26,10 @@ const char *set_text(const char *set) {
   return !strcmp(set, CONFIG_SET) ? "the config servers" : set;
 }
 
+const char *client_cut_peer(struct arena *a, const bson_t *cut) {
+  return doc_has(cut, "app") ? arena_printf(a, "app:%s", doc_str(cut, "app", "")) : "clients";
+}
+
 // --- links and majority reads ---
 
 const char *link_group_text(struct arena *a, const struct lost_links *g) {
@@ -175,12 +179,22 @@ static const char *unreached_sets_text(struct arena *a, const struct set_verdict
   return text;
 }
 
+#define NO_CONFIG_TEXT                                                                                                 \
+  "A request waits or fails if a router or a shard must load a routing table for it, as after a restart or an "        \
+  "election."
+
+static const char *no_config_text(const struct set_verdict *v) {
+  bool is_lasting = !v->primary && !v->minority_primary && !v->can_elect;
+  return is_lasting && v->missing.n && v->missing.items[0]->is_config ? NO_CONFIG_TEXT : NULL;
+}
+
 const char *set_condition_text(struct arena *a, const struct set_verdict *v, const char *set) {
   return join_sentences(a, join_sentences(a, condition_text(a, v, set_text(set)), other_side_text(v)), disk_text(a, v));
 }
 
 const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set) {
   const char *text = join_sentences(a, set_condition_text(a, v, set), lost_links_text(a, v, set_text(set)));
+  text = join_sentences(a, text, no_config_text(v));
   return join_sentences(a, join_sentences(a, text, majority_reads_text(a, v, set)), unreached_sets_text(a, v));
 }
 
@@ -196,7 +210,8 @@ const char *set_outage_text(struct arena *a, const struct picture *p, const char
   struct set_verdict v = set_judge(a, p, set);
   if (!set_is_out_of_sight(p, set)) return set_verdict_text(a, &v, set);
   if (!p->observer) return arena_printf(a, "No member of %s can be reached.", set);
-  return arena_printf(a, "There is no primary in %s that %s can reach.", set_text(set), p->observer->name);
+  const char *text = arena_printf(a, "There is no primary in %s that %s can reach.", set_text(set), p->observer->name);
+  return join_sentences(a, text, no_config_text(&v));
 }
 
 // --- routers ---

@@ -16,6 +16,8 @@ bool set_is_writable(const struct picture *p, const char *set);
 const char *set_text(const char *set);
 // Returns true if the observer reaches no member of the set, and the cause is unknown.
 bool set_is_out_of_sight(const struct picture *p, const char *set);
+// Describes an element of clientCuts as --from does: "clients" or "app:NAME".
+const char *client_cut_peer(struct arena *a, const bson_t *cut);
 
 // Returns the sentence about one group of lost links.
 const char *link_group_text(struct arena *a, const struct lost_links *g);
@@ -29,7 +31,8 @@ const char *majority_reads_text(struct arena *a, const struct set_verdict *v, co
 // Returns the sentences that explain why a set is not writable, and that name its foreign members and full disks.
 // Returns NULL if there is nothing to report.
 const char *set_condition_text(struct arena *a, const struct set_verdict *v, const char *set);
-// Returns the same sentences, followed by those about lost links, old majority reads and cuts from other sets.
+// Returns the same sentences, followed by those about lost links, routing tables, old majority reads and cuts from
+// other sets.
 const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set);
 // Names the cut from `peer`, an element of v->unreached, and its consequence. Returns NULL if the cut has both directions
 // and the peer's set describes it.

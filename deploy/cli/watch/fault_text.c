@@ -4,12 +4,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/tools/observer/verdict_text.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/output.h"
-
-const char *client_cut_peer(struct arena *a, const bson_t *cut) {
-  return doc_has(cut, "app") ? arena_printf(a, "app:%s", doc_str(cut, "app", "")) : "clients";
-}
 
 const char *fail_command_text(struct arena *a, const bson_t *fail_command) {
   __attribute__((cleanup(buf_cleanup))) struct buf details = {0};

@@ -6,8 +6,6 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 
-// Describes an element of clientCuts as --from does: "clients" or "app:NAME".
-const char *client_cut_peer(struct arena *a, const bson_t *cut);
 // Describes the field failCommand, such as "insert and update (error 91)".
 const char *fail_command_text(struct arena *a, const bson_t *fail_command);
 // Returns a copy of a timer with the field remainingMs.

@@ -4,7 +4,6 @@
 
 #include "common/bson/doc_array.h"
 #include "common/workload/watch_database.h"
-#include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/output.h"
 
 // --- client cuts ---

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/tools/observer/verdict_text.h"
 #include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/fault_text.h"
 

@@ -220,6 +220,32 @@ test('a migration that commits before its donor steps down is reported as moved'
   assert.match((await w.event('migration', { ok: false })).text, /^sh1 did not begin a migration/);
 });
 
+for (const [step, outcome] of [['cloning', 'It was aborted.'], ['committed', 'The range has moved.']]) test(`the outcome of a migration is reported if its donor dies at the step ${step}`, async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { shards: 2, members: 3 }), admin = cluster.client.db('admin');
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: 'app.c', key: { _id: 1 } });
+  const w = await watch(t, '--uri', uri), donor = await cluster.primary('sh1');
+  await run(`hold migration ${step}`);
+  const moved = admin.command({ moveChunk: 'app.c', find: { _id: 1 }, to: 'sh2' });
+  await run('hold --wait');
+  await donor.stop('SIGKILL');
+  await w.event('catalog', { text: `sh1 has recovered its interrupted migration of app.c [Min, Max) to sh2. ${outcome}` });
+  await run('release');
+  await moved;
+  assert.equal(await cluster.client.db('config').collection('changelog').countDocuments({ what: 'moveChunk.recovered' }), 1);
+});
+
+test('the verdict names client cuts, and the effect of losing the config servers', async t => {
+  const cluster = await launchCluster({ members: 3, waitsForElections: true }), local = ['--data', cluster.data];
+  t.after(() => cluster.stop());
+  const page = await openPage(t, cluster.port), note = part => page.event('verdict', e => e.notes.some(includes(part)));
+  await expectExit(0, ['cut', 'sh1-1', '--from', 'app:shop', ...local]);
+  await note('sh1-1 is cut from app:shop.');
+  for (const name of ['cfg-1', 'cfg-2']) await cluster.kill(name);
+  await note('must load a routing table');
+  for (const args of [local, ['--uri', cluster.uri]]) await until(async () => (await status(t, args)).sets.some(set => set.text?.includes('must load a routing table')));
+});
+
 test('a router that has not noticed the end of a restart is not called cut off', async t => {
   const cluster = await launchCluster({ members: 3, routers: 2 });
   t.after(() => cluster.stop());
