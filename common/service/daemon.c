@@ -46,6 +46,7 @@ struct process {
   const char *pid_file;        // written by us, to be removed; NULL = none
   int ready_fd;                // of --fork: the parent waits for a byte; -1
   bool started, stopping, failed;
+  bool got_sigterm, got_sigint;
   char reason[1200];
   char run_file[256]; // empty if there is none
 };
@@ -122,6 +123,9 @@ static void on_signal(uv_signal_t *handle, int number) {
     log_reopen();
     return;
   }
+  bool is_repeated = number == SIGTERM ? p->got_sigterm : p->got_sigint;
+  p->got_sigterm |= number == SIGTERM;
+  p->got_sigint |= number == SIGINT;
   if (restarts && p->stopping) { // The shutdown that is under way now ends the process.
     restarts = false;
     return;
@@ -130,7 +134,9 @@ static void on_signal(uv_signal_t *handle, int number) {
     operation_kill(p->quiescing, ERR_InterruptedAtShutdown);
     return;
   }
-  if (p->stopping || !p->started) { // a second one, or nothing to end in order yet
+  // Whoever sends SIGINT to end the quiesce phase cannot know whether the phase has just ended by itself.
+  if (p->stopping && !is_repeated) return;
+  if (p->stopping || !p->started) { // a repeated signal, or nothing to end in order yet
     log_warn("CONTROL", "Exiting immediately", "signal:d", number);
     remove_own_files(p);
     _exit(p->stopping ? 1 : 0);

@@ -14,6 +14,7 @@ struct daemon {
   // else 1.
   bool (*start)(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err);
   // SIGTERM, SIGINT, or daemon_shutdown(): in a fiber; must leave no fiber behind. The process then ends with 0.
+  // If the process receives the same signal again meanwhile, it exits at once with 1.
   void (*stop)(struct operation *op, void *state);
   // Lets the clients' work finish, or runs quiesce mode, before stop(); NULL if there is no such phase. SIGINT skips it, and a second signal
   // kills its operation.

@@ -111,8 +111,8 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
   struct error ignored;
   bool timed_out;
   for (struct member *m = from; m < to; m++) {
-    // A second signal would abort the shutdown, unless the daemon is still waiting for its clients.
-    bool ends_wait = signal == SIGINT && m->stop_signal == SIGTERM && (is_router(m) || f->settings.realistic);
+    // A repeated signal would abort the shutdown, but SIGINT after SIGTERM only ends the wait for clients.
+    bool ends_wait = signal == SIGINT && m->stop_signal == SIGTERM;
     if (m->stop_signal && signal != SIGKILL && !ends_wait) continue;
     if (m->pid && signal == SIGKILL) diagnostics_before_kill(f, m);
     if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;

@@ -90,7 +90,7 @@ static void begin_stop(struct member *m, bson_t *reply) {
   struct fleet *f = m->set->fleet;
   INVARIANT(m->pid && m->kill_requested);
   (void)kill(m->pid, SIGCONT);
-  if (m->stop_signal) return; // a second signal would abort the shutdown
+  if (m->stop_signal) return; // a repeated signal would abort the shutdown
   m->stop_signal = SIGTERM;
   if (reply)
     BSON_APPEND_INT32(reply, OWN_SIGNAL_FIELD, SIGTERM);

@@ -24,18 +24,24 @@ static char folder[] = "/tmp/shardlet-daemon-XXXXXX";
 static const struct option own_options[] = {
     {.name = "fail", .type = OPTION_STRING, .argument = "WHY", .help = "refuse to start"},
     {.name = "ends", .type = OPTION_FLAG, .help = "end at once"},
+    {.name = "awaits", .type = OPTION_STRING, .argument = "FILE", .help = "finish the shutdown when FILE exists"},
     {0},
 };
+
+static const char *awaited_file;
 
 static bool start(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err) {
   const char *why = options_string(o, "fail", NULL);
   if (why) return error_set(err, ERR_BadValue, "%s", why);
   *state = l;
+  awaited_file = options_string(o, "awaits", NULL);
   if (options_has(o, "ends")) daemon_shutdown(l);
   return true;
 }
 
-static void stop(struct operation *op, void *state) {}
+static void stop(struct operation *op, void *state) {
+  while (awaited_file && access(awaited_file, F_OK) != 0) (void)op_sleep(op, 1, NULL);
+}
 
 static const struct daemon nothing = {
     .program = "nothingd", .summary = "does nothing", .own_options = own_options, .start = start, .stop = stop};
@@ -221,6 +227,37 @@ static void signals(void **state) {
   }
 }
 
+// Sends `second` during the shutdown that `first` has begun, and returns the exit code.
+static int exit_code_after(int first, int second) {
+  char pid[200], log[200], release[200], text[TEXT];
+  struct run r;
+  path_of(pid, "pid");
+  path_of(log, "twice.log");
+  path_of(release, "release");
+  (void)unlink(release);
+  (void)unlink(log);
+  launch(&r, "nothingd --pidfilepath %/pid --logpath %/twice.log --awaits %/release");
+  WAIT_UNTIL(read_file(pid, text) > 0);
+  assert_int_equal(kill(r.pid, first), 0);
+  WAIT_UNTIL(read_file(log, text) > 0 && strstr(text, "Shutting down"));
+  assert_int_equal(unlink(log), 0);
+  assert_int_equal(kill(r.pid, second), 0);
+  if (second != first) {
+    assert_int_equal(kill(r.pid, SIGUSR1), 0); // The reopened log shows that the daemon has read its signals.
+    WAIT_UNTIL(access(log, F_OK) == 0 || access(pid, F_OK) != 0);
+    write_file("release", "");
+  }
+  WAIT_UNTIL(access(pid, F_OK) != 0);
+  return finish(&r);
+}
+
+static void only_a_repeated_signal_aborts_a_shutdown(void **state) {
+  assert_int_equal(exit_code_after(SIGTERM, SIGINT), 0);
+  assert_int_equal(exit_code_after(SIGINT, SIGTERM), 0);
+  assert_int_equal(exit_code_after(SIGTERM, SIGTERM), 1);
+  assert_int_equal(exit_code_after(SIGINT, SIGINT), 1);
+}
+
 static void background(void **state) {
   char path[200], text[TEXT];
   struct run r;
@@ -248,8 +285,13 @@ static int remove_folder(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(help_and_version),   cmocka_unit_test(bad_words), cmocka_unit_test(refused_start),
-      cmocka_unit_test(configuration_file), cmocka_unit_test(signals),   cmocka_unit_test(background),
+      cmocka_unit_test(help_and_version),
+      cmocka_unit_test(bad_words),
+      cmocka_unit_test(refused_start),
+      cmocka_unit_test(configuration_file),
+      cmocka_unit_test(signals),
+      cmocka_unit_test(background),
+      cmocka_unit_test(only_a_repeated_signal_aborts_a_shutdown),
   };
   return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }
