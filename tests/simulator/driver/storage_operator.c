@@ -6,7 +6,7 @@
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/storage.h"
 
-enum { PATIENCE_MS = 90000, RETRY_MS = 200, SCRATCH_NAMES = 2, NO_MEMBER = -1 };
+enum { PATIENCE_MS = 90000, RETRY_MS = 200, SCRATCH_NAMES = 2, NO_MEMBER = -1, ONLY_PRIMARY = -2 };
 
 static const char *const indexes[] = {
     "'key':{'tags':1}",
@@ -181,12 +181,14 @@ static void hold_member(struct actor *a) {
 }
 
 // Gives the set the members whose bits are set in `members`. The member `preferred` gets a higher priority.
+// With ONLY_PRIMARY, all members except `on` get the priority 0.
 static bool reconfigure(struct actor *a, int on, unsigned members, int preferred, bool force) {
   struct fleet *f = fleet_of(a);
   const char *list = "";
   for (int m = 0; m < f->plan.members; m++) {
     if (!(members & 1U << m)) continue;
     const char *role = m == preferred ? "'priority':2" : "'priority':1";
+    if (preferred == ONLY_PRIMARY && m != on) role = "'priority':0";
     if (m == fleet_data_members(f, 1)) role = "'arbiterOnly':true";
     list =
         actor_join(a, list, TEXT(a, "{'_id':%d,'host':'127.0.0.1:%d',%s}", m, fleet_entry(f, m)->process.port, role));
@@ -239,8 +241,12 @@ void operator_turn(struct actor *a) {
 
 static bool await_members(struct actor *a, unsigned members) {
   int64_t end = now_ms() + PATIENCE_MS;
-  for (; !reconfigure(a, primary_of(), members, NO_MEMBER, false) && now_ms() < end; wait_ms(RETRY_MS))
+  for (; !reconfigure(a, primary_of(), members, NO_MEMBER, false) && now_ms() < end; wait_ms(RETRY_MS)) {
+    // With realisticFailures, a secondary must join a primary and an arbiter without a priority.
+    if (scenario.realistic && fleet_of(a)->plan.arbiter)
+      (void)reconfigure(a, primary_of(), members, ONLY_PRIMARY, false);
     fleet_poll(fleet_of(a));
+  }
   if (now_ms() >= end) report_violation(&a->run->report, "the set cannot be reconfigured to the members %#x", members);
   return now_ms() < end;
 }
