@@ -39,7 +39,8 @@ const varying = [
   [/is unreachable|does not respond/g, '(is unreachable|does not respond)'],
   [/is back as/g, '(is back|now serves) as'],
   [/(?<=The router )retried/g, '(waited [^]{1,40} for a primary and )?retried'],
-  [/(?<=The write was applied)\\\./g, '(\\.| once)'], // the old primary may have replicated the first attempt
+  // The old primary may have replicated the first attempt.
+  [/(?<=The write was applied)\\\./g, '( once, because the member recognized it as a retry)?\\.'],
   [/\s+/g, '\\s+'],
 ];
 
