@@ -168,7 +168,10 @@ static bool advance_tally(struct operation *op, struct donor *d, struct error *e
   struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
   if (!d->tally) d->tally = tally_new(c, &(struct tally_spec){.includes = is_owned, .ctx = &d->clone});
-  return tally_advance(op, d->tally, d->until_ms - clock_mono_ms(), err);
+  if (tally_advance(op, d->tally, d->until_ms - clock_mono_ms(), err)) return true;
+  // A drop must be reported as a conflict, as in the other phases, so that the coordinator starts again.
+  if (err->code == ERR_QueryPlanKilled) (void)walk_collection(&d->clone, err);
+  return false;
 }
 
 bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *err) {
