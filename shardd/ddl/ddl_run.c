@@ -85,6 +85,11 @@ static struct job *job_of(const struct shard *sh, const struct operation *op) {
   return j;
 }
 
+bool ddl_is_abandoned(const struct operation *op, const struct shard *sh) {
+  const struct job *j = job_of(sh, op);
+  return j && is_abandoned(j);
+}
+
 bool ddl_protect(struct operation *op, struct shard *sh, struct error *err) {
   struct job *j = job_of(sh, op);
   if (j) j->is_protected = true;

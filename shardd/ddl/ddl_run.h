@@ -34,6 +34,8 @@ bool ddl_run(struct request *r, ddl_job_fn fn, bson_t *reply, struct error *err)
 
 // Returns true if the request would join a running job.
 bool ddl_would_join(struct request *r);
+// Returns true if the operation's job is abandoned. Such a job can take a moment to end.
+bool ddl_is_abandoned(const struct operation *op, const struct shard *sh);
 // Returns true if a coordinator's job with an overlapping scope is running.
 bool ddl_is_running(const struct shard *sh, struct ddl_scope scope);
 // Returns true if the operation's job must wait for a majority of each other participant, which only realisticFailures

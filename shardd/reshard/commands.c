@@ -80,7 +80,10 @@ static bool change_command(struct request *r, bson_t *reply, struct error *err) 
   // A different change is rejected at once, instead of waiting for one whose client has left.
   bool is_repeated =
       ddl_would_join(r) || done_before(&shard_of(r)->node, r->op->arena, r->body, arena_bson(r->op->arena));
-  return (is_repeated || reshard_check_none_running(shard_of(r), r->ns, err)) &&
+  // An abandoned change is about to end, and the client's retry must wait for that.
+  const struct lead *other = reshard_find_coordinator(shard_of(r), r->ns);
+  bool is_ending = other && ddl_is_abandoned(other->r->op, shard_of(r));
+  return (is_repeated || is_ending || reshard_check_none_running(shard_of(r), r->ns, err)) &&
          ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, coordinate_change, reply, err);
 }
 
