@@ -117,7 +117,10 @@ mongoc_client_t *set_client(struct set *s) {
   char uri[200];
   (void)snprintf(uri, sizeof uri, "mongodb://127.0.0.1:%d/?replicaSet=%s&serverSelectionTryOnce=false",
                  set_primary(s)->port, s->name);
-  return mongoc_client_new(uri);
+  mongoc_client_t *c = mongoc_client_new(uri);
+  assert_non_null(c);
+  (void)mongoc_client_set_error_api(c, MONGOC_ERROR_API_VERSION_2);
+  return c;
 }
 
 void set_await_all(struct set *s) {

@@ -365,12 +365,19 @@ static struct process *start_set_with_small_disk(struct set *s, const struct run
   return full;
 }
 
+// A primary counts on the space of another member only when that member has answered a ping. The first ping can be lost
+// while the members connect, and the next one follows after two seconds.
+static void await_second_ping(void) {
+  wait_ms(3000);
+}
+
 static void a_set_goes_on_without_a_member(void **state) {
   struct run r = {.db = "test"};
   struct set s;
   if (!disk_make(&r)) skip();
   struct process *full = start_set_with_small_disk(&s, &r);
   mongoc_client_t *c = set_client(&s);
+  await_second_ping();
   ballast_add(&r, "all", SIZE_MAX);
   while (r.next < 150) assert_int_equal(insert_one(&r, c), 0); // more than the files that it has can take
   assert_true(process_runs(full));
@@ -432,6 +439,7 @@ static void the_role_follows_the_space(void **state) {
   raw_close(&c);
   WAIT_UNTIL(set_primary(&s) == preferred);
 
+  await_second_ping();
   leave_little_space(&own);
   WAIT_UNTIL(set_primary(&s) != preferred);
   struct process *successor = set_primary(&s);
