@@ -89,8 +89,8 @@ static bool may_report_error(const bson_t *reply) {
 int32_t reply_write_error(const bson_t *reply) {
   if (!may_report_error(reply)) return 0;
   int32_t concern_code = 0;
-  bson_iter_t it, inner, code;
-  for (bool more = bson_iter_init(&it, reply); more && bson_iter_next(&it);) {
+  bson_iter_t inner, code;
+  for (bson_iter_t it = doc_iter(reply); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (*name == 'n' && !strcmp(name, "nErrors") && iter_i64(&it) > 0) return first_bulk_error(reply);
     if (*name != 'w' || !bson_iter_recurse(&it, &inner)) continue;

@@ -98,11 +98,10 @@ static void succeed(struct request *r) {
 static bool may_come_this_way(const struct request *r, const bson_t *user) {
   struct sockaddr_storage client, server;
   bson_t list, inherited;
-  bson_iter_t it;
   if (!connection_addresses(r->conn, &client, &server) || !doc_doc(user, "authenticationRestrictions", &list) ||
       !doc_doc(user, "inheritedAuthenticationRestrictions", &inherited) || !restrictions_met(&list, &client, &server))
     return false;
-  for (bson_iter_init(&it, &inherited); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&inherited); bson_iter_next(&it);) {
     iter_doc(&list, &it);
     if (!restrictions_met(&list, &client, &server)) return false;
   }
@@ -216,8 +215,7 @@ static bool authenticate_run(struct request *r, bson_t *reply, struct error *err
 
 static void append_enabled(struct request *r, const bson_t *mechanisms, bson_t *reply) {
   struct bson_array enabled = {.bson = arena_bson(r->op->arena)};
-  bson_iter_t it;
-  for (bson_iter_init(&it, mechanisms); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(mechanisms); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && name_set_has(&auth_of(r)->mechanisms, bson_iter_utf8(&it, NULL)))
       bson_array_add_iter(&enabled, &it);
   doc_append_array(reply, "saslSupportedMechs", enabled.bson);

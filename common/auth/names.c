@@ -49,11 +49,11 @@ static bool parse_one(struct names *s, const bson_iter_t *it, const char *kind, 
 
 bool names_parse(struct names *s, const bson_t *doc, const char *field, const char *kind, const char *db,
                  struct error *err) {
-  bson_iter_t it, one;
+  bson_iter_t it;
   if (!doc_get(doc, field, &it) || BSON_ITER_HOLDS_NULL(&it)) return true;
   if (!BSON_ITER_HOLDS_ARRAY(&it)) return parse_one(s, &it, kind, db, err);
   size_t n = 0;
-  for (bson_iter_recurse(&it, &one); bson_iter_next(&one);) {
+  for (bson_iter_t one = iter_children(&it); bson_iter_next(&one);) {
     if (++n > MOST_NAMES) return error_set(err, ERR_BadValue, "More than %d %ss are named", MOST_NAMES, kind);
     if (!parse_one(s, &one, kind, db, err)) return false;
   }

@@ -145,7 +145,6 @@ static const char *parse_resource(struct arena *a, const bson_t *doc) {
 
 static bool parse_privilege(struct privileges *p, const bson_t *doc, struct error *err) {
   bson_t given, actions;
-  bson_iter_t it;
   if (!doc_doc(doc, "resource", &given) || !doc_doc(doc, "actions", &actions) || bson_count_keys(doc) != 2)
     return error_set(err, ERR_IDLFailedToParse, "A privilege is {resource: {...}, actions: [...]}");
   const char *resource = parse_resource(p->arena, &given);
@@ -153,7 +152,7 @@ static bool parse_privilege(struct privileges *p, const bson_t *doc, struct erro
     return error_set(err, ERR_BadValue,
                      "A resource is {db, collection}, {cluster: true} or {anyResource: true}, not %s",
                      doc_text(p->arena, &given));
-  for (bson_iter_init(&it, &actions); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&actions); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) return error_set(err, ERR_TypeMismatch, "An action is a string");
     uint32_t len;
     const char *name = bson_iter_utf8(&it, &len);
@@ -165,9 +164,8 @@ static bool parse_privilege(struct privileges *p, const bson_t *doc, struct erro
 }
 
 bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *array, struct error *err) {
-  bson_iter_t it;
   bson_t doc;
-  for (bson_iter_init(&it, array); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (!parse_privilege(p, &doc, err) || (op && !op_yield_if_due(op, err))) return false;
   }

@@ -43,11 +43,10 @@ static const char *text_of(const bson_iter_t *it) {
 static bool check_field(const bson_iter_t *field, struct error *err) {
   const char *name = bson_iter_key(field);
   struct range unused;
-  bson_iter_t it;
   if (strcmp(name, "clientSource") != 0 && strcmp(name, "serverAddress") != 0)
     return error_set(err, ERR_IDLUnknownField, "BSON field 'authenticationRestrictions.%s' is an unknown field.", name);
   if (!BSON_ITER_HOLDS_ARRAY(field)) return error_set(err, ERR_TypeMismatch, "%s is an array of addresses", name);
-  for (bson_iter_recurse(field, &it); bson_iter_next(&it);)
+  for (bson_iter_t it = iter_children(field); bson_iter_next(&it);)
     if (!parse_range(text_of(&it), &unused))
       return error_set(err, ERR_BadValue, "%s: '%s' is neither an address nor a range such as 10.0.0.0/8", name,
                        text_of(&it));
@@ -55,11 +54,10 @@ static bool check_field(const bson_iter_t *field, struct error *err) {
 }
 
 bool restrictions_check(const bson_t *list, struct error *err) {
-  bson_iter_t it, field;
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it))
       return error_set(err, ERR_TypeMismatch, "authenticationRestrictions is an array of objects");
-    for (bson_iter_recurse(&it, &field); bson_iter_next(&field);)
+    for (bson_iter_t field = iter_children(&it); bson_iter_next(&field);)
       if (!check_field(&field, err)) return false;
   }
   return true;
@@ -67,19 +65,17 @@ bool restrictions_check(const bson_t *list, struct error *err) {
 
 static bool field_met(const bson_t *doc, const char *field, const struct sockaddr_storage *address) {
   bson_t ranges;
-  bson_iter_t it;
   if (!doc_doc(doc, field, &ranges)) return true;
-  for (bson_iter_init(&it, &ranges); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(&ranges); bson_iter_next(&it);)
     if (address_in_range(address, text_of(&it))) return true;
   return false;
 }
 
 bool restrictions_met(const bson_t *list, const struct sockaddr_storage *client,
                       const struct sockaddr_storage *server) {
-  bson_iter_t it;
   bson_t doc;
   if (!restrictions_check(list, NULL)) return false; // somebody wrote it into the collection
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (field_met(&doc, "clientSource", client) && field_met(&doc, "serverAddress", server)) return true;
   }

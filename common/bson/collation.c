@@ -178,11 +178,10 @@ static void read_version(struct arena *a, struct collation *c) {
 }
 
 static bool parse(struct arena *a, const bson_t *spec, bool stored, const struct collation **out, struct error *err) {
-  bson_iter_t it;
   const char *locale = NULL;
   int values[N_OPTIONS];
   bool given[N_OPTIONS] = {false};
-  for (bool more = bson_iter_init(&it, spec); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "locale") == 0) {
       if (!BSON_ITER_HOLDS_UTF8(&it)) return wrong_type(name, &it, "string", err);
@@ -378,9 +377,8 @@ static bson_value_t sort_key_of(struct arena *a, const struct collation *c, cons
 // each level.
 static void append_collated(struct arena *a, const struct collation *c, const bson_value_t *v, bson_t *to) {
   bson_t doc, child;
-  bson_iter_t it;
   doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-  for (bool more = bson_iter_init(&it, &doc); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&doc); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
       bson_append_document_begin(to, bson_iter_key(&it), -1, &child);
       append_collated(a, c, bson_iter_value(&it), &child);

@@ -275,9 +275,8 @@ static bool is_split(const struct decoder *d, const bson_iter_t *it) {
 // Returns the number of scalar fields. Begins a stream for each of them unless `streams` is NULL.
 static size_t begin_fields(const struct decoder *d, const bson_t *reference, struct stream *streams) {
   size_t n = 0;
-  bson_iter_t it;
   bson_t child;
-  for (bson_iter_init(&it, reference); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(reference); bson_iter_next(&it);) {
     if (is_split(d, &it)) {
       iter_doc(&child, &it);
       n += begin_fields(d, &child, streams ? streams + n : NULL);

@@ -19,6 +19,28 @@ bool doc_has(const bson_t *doc, const char *name) {
   return doc_value(doc, name, &v);
 }
 
+// libbson's iterators that failed to initialize are all zero, and bson_iter_next() finds nothing in them.
+bson_iter_t doc_iter(const bson_t *doc) {
+  bson_iter_t it = doc_iter(doc);
+  return it;
+}
+
+bson_iter_t value_elements(const bson_value_t *v) {
+  bson_iter_t it;
+  (void)bson_iter_init_from_data(&it, v->value.v_doc.data, v->value.v_doc.data_len);
+  return it;
+}
+
+bson_iter_t iter_children(const bson_iter_t *it) {
+  bson_iter_t child;
+  return bson_iter_recurse(it, &child) ? child : (bson_iter_t){0};
+}
+
+bson_iter_t doc_children(const bson_t *doc, const char *name) {
+  bson_iter_t it;
+  return doc_get(doc, name, &it) ? iter_children(&it) : (bson_iter_t){0};
+}
+
 bool iter_is_number(const bson_iter_t *it) {
   return BSON_ITER_HOLDS_NUMBER(it) || BSON_ITER_HOLDS_DECIMAL128(it);
 }

@@ -39,6 +39,16 @@ bool doc_get_n(const bson_t *doc, const char *name, size_t n, bson_iter_t *it); 
 bool doc_value(const bson_t *doc, const char *name, bson_value_t *out);
 bool doc_has(const bson_t *doc, const char *name);
 
+// Return an iterator that stands before the first element:
+//
+//   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) use(bson_iter_key(&it));
+//
+// iter_children() and doc_children() enter an embedded document or array. Any other value has no elements.
+bson_iter_t doc_iter(const bson_t *doc);
+bson_iter_t value_elements(const bson_value_t *v); // v must be a document or an array
+bson_iter_t iter_children(const bson_iter_t *it);
+bson_iter_t doc_children(const bson_t *doc, const char *name);
+
 // Typed reads. Numbers are accepted from int32, int64, double and Decimal128 (truncated). Missing or another type:
 // `otherwise`. Truth: false for false, 0, null, undefined and missing.
 int64_t doc_i64(const bson_t *doc, const char *name, int64_t otherwise);

@@ -252,8 +252,7 @@ static struct key top_field(const bson_t *doc, const char *name, size_t len) {
 }
 
 bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     size_t len = strcspn(path, ".");
     if (key_compare(top_field(x, path, len), top_field(y, path, len)) != 0) return false;
@@ -264,16 +263,14 @@ bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y) 
 // --- what an index takes ---
 
 bool index_is_choosy(const bson_t *pattern) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) return true;
   }
   return index_has_positions(pattern);
 }
 
 bool index_has_positions(const bson_t *pattern) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     for (const char *at = strchr(bson_iter_key(&it), '.'); at; at = strchr(at, '.')) {
       at++;
       if (path_part_is_digits(at, strcspn(at, "."))) return true;
@@ -302,10 +299,10 @@ static bool is_clear(const bson_iter_t *at, const char *path, struct error *err)
 
 // The path goes on into an array: by position, if the component has one, else through each of its documents.
 static bool is_clear_in_array(const bson_t *array, const char *path, struct error *err) {
-  bson_iter_t it, element;
+  bson_iter_t element;
   size_t len = path_part_length(path, array->len);
   bool by_position = path_part_is_digits(path, len) && doc_get_n(array, path, len, &element);
-  for (bson_iter_init(&it, array); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     bson_t doc;
     bson_iter_t field;
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;

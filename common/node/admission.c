@@ -104,9 +104,9 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
 // The code that decides about a label: the command's, else its write concern error's.
 static int32_t code_of_reply(const bson_t *reply, const struct error *err) {
   if (err) return err->code;
-  bson_iter_t it, code;
+  bson_iter_t it;
   if (!doc_get(reply, "writeConcernError", &it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return 0;
-  bson_iter_recurse(&it, &code);
+  bson_iter_t code = iter_children(&it);
   return bson_iter_find(&code, "code") && BSON_ITER_HOLDS_INT32(&code) ? bson_iter_int32(&code) : 0;
 }
 

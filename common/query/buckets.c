@@ -29,8 +29,7 @@ const bson_t *buckets_key_of_series(struct arena *a, const bson_t *series, const
   const char *time = doc_str(series, "timeField", ""), *meta = doc_str(series, "metaField", "meta");
   const char *bucket_time = arena_printf(a, "control.min.%s", time);
   bson_t *renamed = arena_bson(a);
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     size_t first = strcspn(path, ".");
     if (!strcmp(path, bucket_time))
@@ -147,7 +146,6 @@ static bool read_column(bson_iter_t *field, struct column_limits *limits, bson_t
 static bool add_column(struct unpacking *u, bson_iter_t *field) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_t *rows = arena_bson(scratch);
-  bson_iter_t it;
   if (!read_column(field, &u->limits, rows, u->err)) return false;
   if (!u->docs) {
     u->n = bson_count_keys(rows);
@@ -156,7 +154,7 @@ static bool add_column(struct unpacking *u, bson_iter_t *field) {
     u->docs = arena_alloc(u->arena, u->n * sizeof(bson_t *));
     for (size_t i = 0; i < u->n; i++) u->docs[i] = arena_bson(u->arena);
   }
-  for (bson_iter_init(&it, rows); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(rows); bson_iter_next(&it);) {
     char *end;
     size_t row = strtoul(bson_iter_key(&it), &end, 10);
     if (!add_value(u, *end ? SIZE_MAX : row, bson_iter_key(field), bson_iter_value(&it))) return false;

@@ -31,9 +31,8 @@ const bson_t *metadata_written(const struct metadata *m, struct arena *a) {
 
 // Sets the value of each kind, and the offset of its field. The offset is 0 if there is none.
 static void find_fields(const bson_t *from, bson_value_t *values, uint32_t *offsets) {
-  bson_iter_t it;
   for (size_t i = 0; i < META_KINDS; i++) values[i] = value_missing();
-  for (bson_iter_init(&it, from); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
     for (size_t i = 0; *bson_iter_key(&it) == '$' && i < META_KINDS; i++) {
       if (strcmp(bson_iter_key(&it), FIELDS[i]) != 0) continue;
       values[i] = BSON_ITER_HOLDS_UNDEFINED(&it) ? value_missing() : *bson_iter_value(&it);
@@ -55,9 +54,8 @@ void metadata_read(struct metadata *m, const bson_t *from) {
 const bson_t *metadata_take(struct metadata *m, struct arena *a, const bson_t *from) {
   bson_t *rest = arena_bson(a);
   uint32_t offsets[META_KINDS] = {0};
-  bson_iter_t it;
   find_fields(from, m->value, offsets);
-  for (bson_iter_init(&it, from); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
     bool own = true;
     for (size_t i = 0; i < META_KINDS; i++) own = own && offsets[i] != bson_iter_offset(&it);
     if (own) doc_append_iter(rest, NULL, &it);

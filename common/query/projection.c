@@ -242,7 +242,6 @@ static bool add_field(struct parser *p, struct projection_node *from, const char
 // {a: {b: 1, c: 0}} speaks of a.b and a.c.
 static bool add_nested(struct parser *p, struct projection_node *from, const char *path, const char *full,
                        const bson_value_t *v) {
-  bson_iter_t it;
   size_t n = 0;
   struct projection_node *node = from;
   if (!path_check(path, p->err)) return false;
@@ -253,7 +252,7 @@ static bool add_nested(struct parser *p, struct projection_node *from, const cha
     node = child ? child : add_child(p, node, at, len);
     at += len + (at[len] == '.');
   }
-  for (value_iter(v, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); n++) {
     const char *name = bson_iter_key(&it);
     const char *below = arena_printf(p->arena, "%s.%s", full, name);
     if (!add_field(p, node, name, below, bson_iter_value(&it))) return false;
@@ -271,8 +270,7 @@ static bool add_meta(struct parser *p, struct projection_node *from, const char 
 
 static bool add_operator(struct parser *p, struct projection_node *from, const char *path, const char *full,
                          const bson_value_t *v) {
-  bson_iter_t it;
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   bson_iter_next(&it);
   const char *name = bson_iter_key(&it);
   bool own = p->find && p->out->mode != PROJECT_ADD;
@@ -416,11 +414,10 @@ static bool add_unset(bson_t *fields, const bson_value_t *path, struct error *er
 struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct variables *vars,
                                           struct error *err) {
   bson_t *fields = arena_bson(a);
-  bson_iter_t it;
   if (value_is_string(spec)) {
     if (!add_unset(fields, spec, err)) return NULL;
   } else if (value_is_array(spec)) {
-    for (value_iter(spec, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
       if (!BSON_ITER_HOLDS_UTF8(&it)) {
         error_set(err, 31120, "$unset specification must be a string or an array containing only string values");
         return NULL;

@@ -67,10 +67,9 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
 
 static bson_value_t elements_from(struct application *x, const bson_value_t *array, int64_t first, int64_t count) {
   bson_t *out = arena_bson(x->scratch);
-  bson_iter_t it;
   int64_t i = 0;
   uint32_t kept = 0;
-  for (value_iter(array, &it); bson_iter_next(&it); i++) {
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it); i++) {
     if (i < first) continue;
     if (i - first >= count) break;
     char text[16];
@@ -83,9 +82,8 @@ static bson_value_t elements_from(struct application *x, const bson_value_t *arr
 
 static bson_value_t apply_slice(struct application *x, const struct projection_node *n, const bson_value_t *v) {
   if (!value_is_array(v) || x->nested_arrays) return *v;
-  bson_iter_t it;
   int64_t size = 0, first = n->skip, count = n->limit;
-  for (value_iter(v, &it); bson_iter_next(&it);) size++;
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) size++;
   if (count < 0) { // the last ones; "[skip, limit]" has no negative limit
     first = count <= -size ? 0 : size + count;
     count = size;
@@ -98,8 +96,7 @@ static bson_value_t apply_slice(struct application *x, const struct projection_n
 // The first element that matches, as an array of one; nothing when none does.
 static bool append_elem_match(struct application *x, const struct projection_node *n, const bson_value_t *v) {
   if (!value_is_array(v)) return true;
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     bson_t one;
     bson_init(&one);
     doc_append_value(&one, "0", bson_iter_value(&it));
@@ -202,8 +199,7 @@ static bool cut_down(struct application *x, const char *path, int position, cons
   size_t len = strcspn(path, ".");
   const char *rest = path[len] ? path + len + 1 : NULL;
   bson_t *doc = arena_bson(x->scratch);
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     bson_value_t field = *bson_iter_value(&it);
     bool named = bson_iter_key_len(&it) == len && !memcmp(bson_iter_key(&it), path, len);
     if (named && !cut_down(x, rest, position, bson_iter_value(&it), &field)) return false;

@@ -282,8 +282,7 @@ static void rename_value(struct arena *a, const bson_iter_t *it, const char *nam
 }
 
 void shape_rename(struct arena *a, const bson_t *shape, const struct shape_names *names, bson_t *out) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, shape); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     if (among(" command collation ", bson_iter_key(&it)))
       verbatim(a, &it, out);
     else

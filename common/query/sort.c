@@ -108,8 +108,8 @@ static void arrive(struct cursor *c, bson_value_t v) {
 
 // Whether one of the array's documents has the field, whose name is the index of an element, too.
 static bool is_ambiguous(const bson_value_t *array, const char *name, size_t len) {
-  bson_iter_t it, field;
-  for (value_iter(array, &it); bson_iter_next(&it);) {
+  bson_iter_t field;
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_DOCUMENT(&it) && bson_iter_recurse(&it, &field) && bson_iter_find_w_len(&field, name, (int)len))
       return true;
   }

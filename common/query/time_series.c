@@ -85,12 +85,11 @@ static bool check_field(const char *where, bool with_names, bson_iter_t *it, str
 // Checks the fields of the option. `spec` becomes a view of it.
 static bool read_option(const char *where, bool with_names, const bson_iter_t *option, bson_t *spec,
                         struct error *err) {
-  bson_iter_t it;
   iter_doc(spec, option);
   if (!BSON_ITER_HOLDS_DOCUMENT(option))
     return error_set(err, ERR_TypeMismatch, "BSON field '%s.timeseries' is the wrong type '%s', expected type 'object'",
                      where, type_name(bson_iter_type(option)));
-  for (bson_iter_init(&it, spec); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);)
     if (!check_field(where, with_names, &it, err)) return false;
   return true;
 }
@@ -212,8 +211,7 @@ bool time_series_check_measurement(const struct time_series *t, const bson_t *do
 
 // Returns true if the keyword `required` or `properties` lists no other field than the meta field.
 static bool lists_only_meta(const struct time_series *t, const bson_iter_t *keyword) {
-  bson_iter_t it;
-  for (bool more = bson_iter_recurse(keyword, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(keyword); bson_iter_next(&it);) {
     const char *field = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : bson_iter_key(&it);
     if (strcmp(field, t->meta_field) != 0) return false;
   }
@@ -222,8 +220,7 @@ static bool lists_only_meta(const struct time_series *t, const bson_iter_t *keyw
 
 // MongoDB applies all other keywords to its buckets instead of the measurements, so they are rejected here.
 static bool schema_tests_only_meta(const struct time_series *t, const bson_iter_t *schema) {
-  bson_iter_t it;
-  for (bool more = bson_iter_recurse(schema, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(schema); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!strcmp(name, "type") || !strcmp(name, "bsonType") || !strcmp(name, "title") || !strcmp(name, "description"))
       continue;
@@ -234,15 +231,14 @@ static bool schema_tests_only_meta(const struct time_series *t, const bson_iter_
 }
 
 static bool filters_only_meta(const struct time_series *t, const bson_t *filter) {
-  bson_iter_t it, element;
   bson_t list, clause;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (time_series_is_meta(t, name) || !strcmp(name, "$comment")) continue;
     if (!strcmp(name, "$jsonSchema") && schema_tests_only_meta(t, &it)) continue;
     if (strcmp(name, "$and") != 0 && strcmp(name, "$or") != 0 && strcmp(name, "$nor") != 0) return false;
     iter_doc(&list, &it);
-    for (bson_iter_init(&element, &list); bson_iter_next(&element);) {
+    for (bson_iter_t element = doc_iter(&list); bson_iter_next(&element);) {
       iter_doc(&clause, &element);
       if (!filters_only_meta(t, &clause)) return false;
     }
@@ -251,12 +247,11 @@ static bool filters_only_meta(const struct time_series *t, const bson_t *filter)
 }
 
 static bool changes_only_meta(const struct time_series *t, const bson_t *change) {
-  bson_iter_t it, field;
   bson_t fields;
-  for (bson_iter_init(&it, change); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(change); bson_iter_next(&it);) {
     bool renames = !strcmp(bson_iter_key(&it), "$rename");
     iter_doc(&fields, &it);
-    for (bson_iter_init(&field, &fields); bson_iter_next(&field);) {
+    for (bson_iter_t field = doc_iter(&fields); bson_iter_next(&field);) {
       if (!time_series_is_meta(t, bson_iter_key(&field))) return false;
       if (renames && BSON_ITER_HOLDS_UTF8(&field) && !time_series_is_meta(t, bson_iter_utf8(&field, NULL)))
         return false;
@@ -322,11 +317,10 @@ static bool check_index_field(const struct time_series *t, const bson_t *spec, c
 }
 
 bool time_series_check_index(const struct time_series *t, const bson_t *spec, struct error *err) {
-  bson_t key, filter;
-  bson_iter_t it;
+  bson_t filter;
   if (doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false))
     return error_set(err, ERR_InvalidOptions, "Unique indexes are not supported on time-series collections");
-  for (bool more = doc_doc(spec, "key", &key) && bson_iter_init(&it, &key); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_children(spec, "key"); bson_iter_next(&it);)
     if (!check_index_field(t, spec, &it, err)) return false;
   return !doc_has(spec, "expireAfterSeconds") ||
          (doc_doc(spec, "partialFilterExpression", &filter) && filters_only_meta(t, &filter)) ||
@@ -335,9 +329,8 @@ bool time_series_check_index(const struct time_series *t, const bson_t *spec, st
 }
 
 bool time_series_check_shard_key(const struct time_series *t, const bson_t *key, struct error *err) {
-  bson_iter_t it;
   bool after_time = false;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (after_time)
       return error_set(err, ERR_TIME_NOT_LAST, "the time field '%s' can be only at the end of the shard key pattern",
                        t->time_field);

@@ -287,12 +287,11 @@ bool catalog_routing_after(const struct routing *known, const bson_t *row, const
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct chunk_list l = {.arena = a, .key = chunk_map_key(known->chunks)};
   struct routing *r = routing_new(known->ns);
-  bson_iter_t it;
   bool ok = collection_type_parse(r->arena, row, &r->collection, err);
   if (ok && !same_generation(known, &r->collection))
     ok = error_set(err, ERR_IncompatibleShardingMetadata, "%s was dropped and recreated during the operation",
                    known->ns);
-  bson_iter_init(&it, chunks);
+  bson_iter_t it = doc_iter(chunks);
   while (ok && bson_iter_next(&it)) {
     bson_t doc;
     iter_doc(&doc, &it);

@@ -176,9 +176,7 @@ static bool read_history(struct arena *a, const bson_t *doc, struct chunk_type *
   bson_t array;
   if (!doc_doc(doc, "history", &array)) return true;
   out->history = arena_alloc(a, bson_count_keys(&array) * sizeof *out->history);
-  bson_iter_t it;
-  bson_iter_init(&it, &array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return wrong_type("history", "array of objects", err);
     const bson_t *entry = copy_of(a, &it);
     struct chunk_history *h = &out->history[out->n_history++];

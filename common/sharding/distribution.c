@@ -50,9 +50,8 @@ static int zone_order(const void *a, const void *b) {
 
 static bool parse_zones(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
   bson_t zone;
-  bson_iter_t it;
   d->zones = arena_zalloc(a, bson_count_keys(list) * sizeof *d->zones);
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     struct tag_type *z = &d->zones[d->n_zones++];
     iter_doc(&zone, &it);
     z->tag = doc_str(&zone, "zone", NULL);
@@ -92,9 +91,8 @@ static bool check_shard(const struct distribution *d, const char *name, struct e
 
 static bool parse_wanted(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
   bson_t range;
-  bson_iter_t it;
   d->wanted = arena_zalloc(a, bson_count_keys(list) * sizeof *d->wanted);
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     struct initial_chunk *w = &d->wanted[d->n_wanted++];
     iter_doc(&range, &it);
     w->shard = doc_str(&range, "shard", NULL);

@@ -28,8 +28,7 @@ void hashed_split_points(size_t n, int64_t *points) {
 
 const bson_t *hashed_bound(struct arena *a, const struct shard_key *key, const bson_t *like, int64_t hash) {
   bson_t *prefix = arena_bson(a);
-  bson_iter_t it;
-  bson_iter_init(&it, like);
+  bson_iter_t it = doc_iter(like);
   for (int i = 0; i < key->hashed && bson_iter_next(&it); i++) doc_append_iter(prefix, NULL, &it);
   BSON_APPEND_INT64(prefix, key->paths[key->hashed], hash);
   return shard_key_extend(key, a, prefix, false);
@@ -127,10 +126,9 @@ static bool check_presplit(const struct shard_key *key, const struct tag_type *z
     return (bound_is_all(z->min, BSON_TYPE_MINKEY) && bound_is_all(z->max, BSON_TYPE_MAXKEY)) ||
            error_set(err, PRESPLIT_NOT_WHOLE,
                      "%s %s: a key that begins with a hash needs one zone from MinKey to MaxKey", what, z->tag);
-  bson_iter_t min, max;
   bool differs = false;
-  bson_iter_init(&min, z->min);
-  bson_iter_init(&max, z->max);
+  bson_iter_t min = doc_iter(z->min);
+  bson_iter_t max = doc_iter(z->max);
   for (int i = 0; bson_iter_next(&min) && bson_iter_next(&max); i++) {
     bool least = BSON_ITER_HOLDS_MINKEY(&min);
     if (i < key->hashed && (least || BSON_ITER_HOLDS_MAXKEY(&min)))

@@ -48,9 +48,7 @@ bool shard_key_parse(struct arena *a, const bson_t *pattern, struct shard_key *o
   if (fields > 32) return error_set(err, ERR_BadValue, "Shard key %s has more than 32 fields", doc_text(a, pattern));
   out->pattern = doc_copy(a, pattern);
   out->paths = arena_alloc(a, fields * sizeof *out->paths);
-  bson_iter_t it;
-  bson_iter_init(&it, pattern);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (!parse_field(pattern, &it, out, a, err)) return false;
   }
   for (size_t i = 0; i < out->n; i++) {
@@ -79,8 +77,7 @@ bool shard_key_of_document(const struct shard_key *k, struct arena *a, const bso
   *out = plain;
   if (k->hashed < 0) return true;
   bson_t *key = arena_bson(a);
-  bson_iter_t it;
-  bson_iter_init(&it, plain);
+  bson_iter_t it = doc_iter(plain);
   for (size_t i = 0; i < k->n && bson_iter_next(&it); i++) append_key_part(k, i, key, bson_iter_value(&it));
   *out = key;
   return true;
@@ -139,8 +136,7 @@ bool value_may_collate(const bson_value_t *v) {
 }
 
 bool shard_key_is_bound(const struct shard_key *k, const bson_t *bound) {
-  bson_iter_t it;
-  bson_iter_init(&it, bound);
+  bson_iter_t it = doc_iter(bound);
   for (size_t i = 0; i < k->n; i++) {
     if (!bson_iter_next(&it) || strcmp(bson_iter_key(&it), k->paths[i]) != 0) return false;
     bson_type_t t = bson_iter_type(&it);
@@ -152,8 +148,7 @@ bool shard_key_is_bound(const struct shard_key *k, const bson_t *bound) {
 
 const bson_t *shard_key_extend(const struct shard_key *k, struct arena *a, const bson_t *prefix, bool with_max) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
-  bson_iter_init(&it, prefix);
+  bson_iter_t it = doc_iter(prefix);
   size_t i = 0;
   for (; i < k->n && bson_iter_next(&it); i++) doc_append_iter(out, k->paths[i], &it);
   for (; i < k->n; i++) {
@@ -186,9 +181,8 @@ bool shard_key_equal_patterns(const bson_t *a, const bson_t *b) {
 
 bool shard_key_leads(const struct shard_key *k, const bson_t *index_key) {
   if (doc_equal_bytes(k->pattern, index_key)) return true; // as for most reads by the shard key
-  bson_iter_t mine, its;
-  bson_iter_init(&mine, k->pattern);
-  bson_iter_init(&its, index_key);
+  bson_iter_t mine = doc_iter(k->pattern);
+  bson_iter_t its = doc_iter(index_key);
   while (bson_iter_next(&mine)) {
     if (!bson_iter_next(&its) || strcmp(bson_iter_key(&mine), bson_iter_key(&its)) != 0) return false;
     if (!value_equal(bson_iter_value(&mine), bson_iter_value(&its))) return false;
@@ -197,8 +191,7 @@ bool shard_key_leads(const struct shard_key *k, const bson_t *index_key) {
 }
 
 bool shard_key_keeps_unique(const struct shard_key *k, const bson_t *index_key) {
-  bson_iter_t it;
-  bson_iter_init(&it, index_key);
+  bson_iter_t it = doc_iter(index_key);
   for (size_t i = 0; i < k->n; i++) {
     if (!bson_iter_next(&it) || strcmp(bson_iter_key(&it), k->paths[i]) != 0) return false;
   }
@@ -212,8 +205,7 @@ bool shard_key_allows_unique(const struct shard_key *k, const bson_t *index_key)
 }
 
 bool shard_key_check_updated(const bson_t *pattern, const bson_t *doc, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, pattern); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     bson_value_t ignored;
     bool array = false;
     if (path_get_single(doc, bson_iter_key(&it), &ignored, &array) || !array) continue;

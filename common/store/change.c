@@ -189,19 +189,17 @@ static bool append_measurement_key(struct buf *change, const struct collection *
 }
 
 static void append_document_key(struct buf *change, const bson_t *shard_key, const bson_t *doc) {
-  bson_iter_t it;
   bson_value_t v;
   size_t key = writer_begin_field(change, BSON_TYPE_DOCUMENT, "key");
-  for (bool more = bson_iter_init(&it, shard_key); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(shard_key); bson_iter_next(&it);)
     if (path_get(doc, bson_iter_key(&it), &v)) writer_value(change, bson_iter_key(&it), &v);
   if (!doc_has(shard_key, "_id") && doc_value(doc, "_id", &v)) writer_value(change, "_id", &v);
   writer_end(change, key);
 }
 
 static bool has_same_key(const bson_t *shard_key, const bson_t *a, const bson_t *b) {
-  bson_iter_t it;
   bson_value_t x, y;
-  for (bool more = bson_iter_init(&it, shard_key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shard_key); bson_iter_next(&it);) {
     bool in_a = path_get(a, bson_iter_key(&it), &x), in_b = path_get(b, bson_iter_key(&it), &y);
     if (in_a != in_b || (in_a && value_compare(&x, &y) != 0)) return false;
   }

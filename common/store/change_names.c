@@ -48,7 +48,6 @@ struct telling {
 static bool tell(void *ctx, const struct change *c) {
   const struct telling *t = ctx;
   bson_t ids;
-  bson_iter_t it;
   if (c->kind != CHANGE_NOOP || !change_doc_view(c->orphans, &ids)) return t->fn(t->ctx, c);
   struct change deletion;
   memcpy(&deletion, c, offsetof(struct change, doc)); // a bson_t cannot be copied
@@ -56,7 +55,7 @@ static bool tell(void *ctx, const struct change *c) {
   deletion.kind_name = change_kind_name(CHANGE_DELETE);
   bson_init(&deletion.doc);
   doc_view(&deletion.raw, bson_get_data(&c->raw), c->raw.len);
-  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
     deletion.id = *bson_iter_value(&it);
     if (!t->fn(t->ctx, &deletion)) return false;
   }

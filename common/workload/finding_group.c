@@ -22,9 +22,8 @@ static void add_field(void *ctx, const char *path) {
 }
 
 static void add_all_fields(struct fields *f, const bson_t *shape) {
-  bson_iter_t it;
   bson_t inner;
-  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool is_branch = !strcmp(name, "$and") || !strcmp(name, "$or") || !name[strspn(name, "0123456789")];
     iter_doc(&inner, &it);
@@ -40,8 +39,7 @@ static const char *collection_of(struct arena *a, const char *ns) {
 }
 
 static void add_written_collections(struct fields *f, const bson_t *shape) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, part_at(f->arena, shape, "writes")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(f->arena, shape, "writes")); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) add_field(f, collection_of(f->arena, bson_iter_utf8(&it, NULL)));
   }
 }

@@ -85,8 +85,7 @@ static void add_property_name(struct buf *out, const char *name) {
 
 const char *pattern_text(struct arena *a, const bson_t *pattern) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (text.len > 0) buf_printf(&text, ", ");
     add_property_name(&text, bson_iter_key(&it));
     buf_printf(&text, ": ");

@@ -33,12 +33,11 @@ static bool has_bytes(const bson_t *doc, const char *text) {
 }
 
 bool filter_has_operator(const bson_t *filter, const char *name) {
-  bson_iter_t it, each;
   bson_t branch;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), name) == 0) return true;
     if (bson_iter_key(&it)[0] != '$' || !BSON_ITER_HOLDS_ARRAY(&it)) continue;
-    for (bson_iter_recurse(&it, &each); bson_iter_next(&each);) {
+    for (bson_iter_t each = iter_children(&it); bson_iter_next(&each);) {
       iter_doc(&branch, &each);
       if (filter_has_operator(&branch, name)) return true;
     }
@@ -130,9 +129,8 @@ static bool check_map_reduce(const struct subject *x, struct error *err) {
 // Returns true if the filter has an $elemMatch, or an empty document or list. MongoDB rewrites such a filter before it
 // looks for indexes, so its verdict cannot be predicted.
 static bool may_be_rewritten(const bson_t *filter) {
-  bson_iter_t it;
   bson_t part;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it)) continue;
     iter_doc(&part, &it);
     if (!strcmp(bson_iter_key(&it), "$elemMatch") || may_be_rewritten(&part)) return true;
@@ -152,8 +150,8 @@ static bool always_constrains(const bson_t *filter, const char *field) {
 // into the branch, and they can supply the first field of a compound index.
 static const bson_t *usable_fields(struct arena *a, const bson_t *indexes, const bson_t *filter) {
   bson_t spec, key, *fields = arena_bson(a);
-  bson_iter_t it, first;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  bson_iter_t first;
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (!doc_doc(&spec, "key", &key) || !bson_iter_init(&first, &key) || !bson_iter_next(&first)) continue;
     if (always_constrains(filter, bson_iter_key(&first)))
@@ -166,8 +164,7 @@ static const bson_t *usable_fields(struct arena *a, const bson_t *indexes, const
 
 // Returns false only if MongoDB certainly has no index for the branch. Nested operators are not analyzed.
 static bool has_index_for(const bson_t *usable, const bson_t *branch) {
-  bson_iter_t field;
-  for (bson_iter_init(&field, branch); bson_iter_next(&field);)
+  for (bson_iter_t field = doc_iter(branch); bson_iter_next(&field);)
     if (bson_iter_key(&field)[0] == '$' || doc_has(usable, bson_iter_key(&field))) return true;
   return has_bytes(usable, "$**");
 }
@@ -183,8 +180,7 @@ static bool check_branches(const struct subject *x, const struct statement *s, c
   const bson_t *indexes = reply != NULL ? part_at(a, reply, "cursor.firstBatch") : NULL;
   if (indexes == NULL || !has_bytes(indexes, "_fts")) return true;
   const bson_t *usable = usable_fields(a, indexes, s->filter);
-  bson_iter_t it;
-  for (bson_iter_init(&it, branches); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(branches); bson_iter_next(&it);) {
     iter_doc(&branch, &it);
     if (!has_index_for(usable, &branch))
       return error_set(err, ERR_NoQueryExecutionPlans, "Every branch of an $or that contains $text must have an index");
@@ -227,8 +223,7 @@ static bool may_search_text(const struct request *r) {
 
 static bool check_find(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
-  bson_iter_t it;
-  for (bson_iter_init(&it, part_at(r->op->arena, r->body, "projection")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "projection")); bson_iter_next(&it);) {
     const char *last = strrchr(bson_iter_key(&it), '.');
     if (last != NULL && strcmp(last, ".$") == 0 &&
         filter_has_operator(part_at(r->op->arena, r->body, "filter"), "$where"))
@@ -240,9 +235,9 @@ static bool check_find(const struct subject *x, struct error *err) {
 // --- pipelines ---
 
 static bool has_stage(const bson_t *stages, const char *name) {
-  bson_iter_t it, stage, facet;
+  bson_iter_t stage, facet;
   bson_t spec, inner;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage);) {
     const char *here = bson_iter_key(&stage);
     iter_doc(&spec, &stage);
     if (strcmp(here, name) == 0) return true;
@@ -265,12 +260,11 @@ static bool names_event(struct stream_place token, const struct stream_place *ev
 // Compares the events of a batch with a token. Returns a negative number while the stream has not passed the token's
 // time, 0 if it has the token's event, and a positive number otherwise.
 static int compare_batch(struct arena *a, const bson_t *cursor, const struct stream_place *token) {
-  bson_iter_t it;
   bson_t event;
   struct stream_place at;
   struct error ignored;
   const bson_t *batch = part_at(a, cursor, doc_has(cursor, "firstBatch") ? "firstBatch" : "nextBatch");
-  for (bson_iter_init(&it, batch); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(batch); bson_iter_next(&it);) {
     iter_doc(&event, &it);
     if (!place_of_token(a, part_at(a, &event, "_id"), &at, &ignored) || names_event(*token, &at)) return 0;
     if (at.ts > token->ts) return 1;

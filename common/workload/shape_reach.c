@@ -61,9 +61,8 @@ static const bson_t *implied_shape(struct arena *a, bson_iter_t *it) {
 // --- $text ---
 
 bool shape_searches_text(const bson_t *shape) {
-  bson_iter_t it;
   bson_t inner;
-  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     iter_doc(&inner, &it);
     if (strcmp(bson_iter_key(&it), "$text") == 0 || shape_searches_text(&inner)) return true;
   }
@@ -121,11 +120,10 @@ static bool only_tests_existence(const bson_iter_t *it) {
 static bool matches_nothing(const bson_iter_t *it) {
   const char *name = bson_iter_key(it);
   bson_t inner;
-  bson_iter_t each;
   iter_doc(&inner, it);
   if (!strcmp(name, "$in") || !strcmp(name, "$all")) return bson_empty(&inner);
   if (name[0] == '$' && strcmp(name, "$elemMatch") != 0) return !strcmp(name, "$alwaysFalse");
-  for (bson_iter_init(&each, &inner); bson_iter_next(&each);) {
+  for (bson_iter_t each = doc_iter(&inner); bson_iter_next(&each);) {
     if (matches_nothing(&each)) return true;
   }
   return false;
@@ -134,10 +132,9 @@ static bool matches_nothing(const bson_iter_t *it) {
 static void add_field(struct example *x, const bson_iter_t *it, unsigned position, bson_t *out) {
   const char *path = bson_iter_key(it);
   bson_t operators, copy;
-  bson_iter_t each;
   iter_doc(&operators, it);
   add_condition(x, path, placeholder_bound(text_of(it)), position, out);
-  for (bson_iter_init(&each, &operators); bson_iter_next(&each);) {
+  for (bson_iter_t each = doc_iter(&operators); bson_iter_next(&each);) {
     add_condition(x, path, operator_bound(&each), position, out);
     if (!doc_has(x->key->pattern, path) || !only_tests_existence(&each) || x->conditions++ >= MOST_CONDITIONS) continue;
     bson_append_document_begin(out, path, -1, &copy);
@@ -151,9 +148,8 @@ static void add_example(struct example *x, const bson_t *shape, unsigned positio
 static void add_alternatives(struct example *x, const bson_t *branches, unsigned position, bson_t *out) {
   __attribute__((cleanup(bson_destroy))) bson_t all = BSON_INITIALIZER;
   struct bson_array list = {.bson = &all};
-  bson_iter_t it;
   bson_t branch, example;
-  for (bson_iter_init(&it, branches); bson_iter_next(&it) && x->conditions < MOST_CONDITIONS / 2;) {
+  for (bson_iter_t it = doc_iter(branches); bson_iter_next(&it) && x->conditions < MOST_CONDITIONS / 2;) {
     iter_doc(&branch, &it);
     bson_array_begin_doc(&list, &example);
     add_example(x, &branch, position | IN_ALTERNATIVE, &example);
@@ -166,9 +162,8 @@ static void add_alternatives(struct example *x, const bson_t *branches, unsigned
 
 // Appends the conditions to `out`, in which a name may occur several times.
 static void add_example(struct example *x, const bson_t *shape, unsigned position, bson_t *out) {
-  bson_iter_t it, each;
   bson_t branches, branch;
-  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     iter_doc(&branches, &it);
     if (!x->ignores_empty_lists && matches_nothing(&it) && x->conditions++ < MOST_CONDITIONS) {
@@ -178,7 +173,7 @@ static void add_example(struct example *x, const bson_t *shape, unsigned positio
     } else if (!strcmp(name, "$or") && doc_has(&branches, "1")) {
       add_alternatives(x, &branches, position, out);
     } else if (!strcmp(name, "$or") || !strcmp(name, "$and")) {
-      for (bson_iter_init(&each, &branches); bson_iter_next(&each);) {
+      for (bson_iter_t each = doc_iter(&branches); bson_iter_next(&each);) {
         iter_doc(&branch, &each);
         add_example(x, &branch, position, out);
       }
@@ -242,10 +237,9 @@ static bool is_identifying_value(const char *text) {
 
 static void identify_expression(const struct visitor *v, const bson_iter_t *expression) {
   bson_t doc, operands;
-  bson_iter_t it;
   iter_doc(&doc, expression);
   if (doc_doc(&doc, "$and", &operands)) {
-    for (bson_iter_init(&it, &operands); bson_iter_next(&it);) identify_expression(v, &it);
+    for (bson_iter_t it = doc_iter(&operands); bson_iter_next(&it);) identify_expression(v, &it);
   } else if (doc_doc(&doc, "$eq", &operands)) {
     const char *left = doc_str(&operands, "0", ""), *right = doc_str(&operands, "1", "");
     const char *path = is_identifying_value(right) ? left : is_identifying_value(left) ? right : "";
@@ -254,16 +248,15 @@ static void identify_expression(const struct visitor *v, const bson_iter_t *expr
 }
 
 static void visit(const struct visitor *v, const bson_t *shape) {
-  bson_iter_t it, each;
   bson_t inner, branch;
-  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     iter_doc(&inner, &it);
     if (name[0] != '$') {
       report(v, name, placeholder_bound(text_of(&it)));
-      for (bson_iter_init(&each, &inner); bson_iter_next(&each);) report(v, name, operator_bound(&each));
+      for (bson_iter_t each = doc_iter(&inner); bson_iter_next(&each);) report(v, name, operator_bound(&each));
     } else if (!strcmp(name, "$and") || (!strcmp(name, "$or") && (v->enters_alternatives || !doc_has(&inner, "1")))) {
-      for (bson_iter_init(&each, &inner); bson_iter_next(&each);) {
+      for (bson_iter_t each = doc_iter(&inner); bson_iter_next(&each);) {
         iter_doc(&branch, &each);
         visit(v, &branch);
       }
@@ -319,13 +312,12 @@ static bool required_value(bson_iter_t *condition, bson_value_t *out) {
 }
 
 bool filter_equality(const bson_t *filter, const char *path, bson_value_t *out) {
-  bson_iter_t it, each;
   bson_t branches, doc;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "$and") == 0) {
       iter_doc(&branches, &it);
-      for (bson_iter_init(&each, &branches); bson_iter_next(&each);) {
+      for (bson_iter_t each = doc_iter(&branches); bson_iter_next(&each);) {
         iter_doc(&doc, &each);
         if (filter_equality(&doc, path, out)) return true;
       }

@@ -117,8 +117,7 @@ static void add_match(struct leading_filter *f, const bson_t *filter) {
   enum { MAX_COMPARED_BYTES = 1 << 26 };
   if (f->n_changed * filter->len > MAX_COMPARED_BYTES) return;
   bson_t *kept = arena_bson(f->arena);
-  bson_iter_t it;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     if (!depends_on_changed(f, &it)) doc_append_iter(kept, NULL, &it);
   }
   if (!bson_empty(kept)) bson_array_add(&f->parts, kept);
@@ -129,7 +128,6 @@ static bool pass_stage(struct leading_filter *f, const bson_iter_t *stage) {
   const char *name = bson_iter_key(stage), *text = BSON_ITER_HOLDS_UTF8(stage) ? bson_iter_utf8(stage, NULL) : NULL;
   bool project = strcmp(name, "$project") == 0;
   bson_t spec;
-  bson_iter_t it;
   iter_doc(&spec, stage);
   if (strcmp(name, "$match") == 0) {
     add_match(f, &spec);
@@ -137,7 +135,7 @@ static bool pass_stage(struct leading_filter *f, const bson_iter_t *stage) {
     add_match(f, part_at(f->arena, &spec, "query"));
     return false;
   } else if (project || strcmp(name, "$addFields") == 0 || strcmp(name, "$set") == 0) {
-    for (bson_iter_init(&it, &spec); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(&spec); bson_iter_next(&it);) {
       if (!project || !(iter_is_number(&it) || BSON_ITER_HOLDS_BOOL(&it))) mark_changed(f, bson_iter_key(&it));
     }
   } else if (strcmp(name, "$lookup") == 0 || strcmp(name, "$graphLookup") == 0) {
@@ -153,9 +151,8 @@ static bool pass_stage(struct leading_filter *f, const bson_iter_t *stage) {
 
 static const bson_t *leading_filter(struct arena *a, const bson_t *stages) {
   struct leading_filter f = {.arena = a, .parts = {.bson = arena_bson(a)}};
-  bson_iter_t it, stage;
-  bson_iter_init(&it, stages);
-  while (bson_iter_next(&it) && first_field(&it, &stage) && pass_stage(&f, &stage)) {
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage) && pass_stage(&f, &stage);) {
   }
   if (f.parts.n <= 1) return part_at(a, f.parts.bson, "0");
   bson_t *all = arena_bson(a);
@@ -166,8 +163,8 @@ static const bson_t *leading_filter(struct arena *a, const bson_t *stages) {
 // Finds a $skip whose documents reach the client, and the $sort before it. A $facet is the usual way to return a page
 // together with the total.
 static void find_paging(struct arena *a, const bson_t *stages, const bson_t *sort, struct statement *s) {
-  bson_iter_t it, stage, facet;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+  bson_iter_t stage, facet;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage);) {
     const char *name = bson_iter_key(&stage);
     bson_t spec;
     iter_doc(&spec, &stage);
@@ -190,9 +187,8 @@ static void find_paging(struct arena *a, const bson_t *stages, const bson_t *sor
 }
 
 static void append_stages(struct bson_array *to, const bson_t *stages) {
-  bson_iter_t it;
   bson_t stage;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     iter_doc(&stage, &it);
     bson_array_add(to, &stage);
   }
@@ -222,8 +218,8 @@ static bool has_own_source(const bson_t *stages) {
 // `pushed` is a filter that an outer pipeline appends to the stages. It may be NULL.
 static struct rewrite list_stages(const struct walk *w, const bson_t *stages, const bson_t *pushed) {
   struct rewrite r = {.arena = w->arena, .may_collate = is_collated(w->body, NULL), .work = w->rewrite_work};
-  bson_iter_t it, stage;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);)
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage);)
     rewrite_add(&r, (struct rewrite_stage){bson_iter_key(&stage), *bson_iter_value(&stage)});
   if (pushed != NULL) rewrite_add(&r, (struct rewrite_stage){"$match", value_doc(pushed)});
   return r;
@@ -270,7 +266,6 @@ static bool walk_join(struct walk *w, enum method method, const char *from, cons
 static bool walk_stage(struct walk *w, const struct rewrite_stage *stage) {
   const char *name = stage->name;
   bson_t spec, inner, none = BSON_INITIALIZER;
-  bson_iter_t it;
   view_of(&stage->spec, &spec);
   if (strcmp(name, "$lookup") == 0) {
     return walk_join(w, METHOD_LOOKUP, doc_str(&spec, "from", NULL), doc_str(&spec, "foreignField", NULL), &none,
@@ -284,7 +279,7 @@ static bool walk_stage(struct walk *w, const struct rewrite_stage *stage) {
     const char *from = value_is_string(&stage->spec) ? stage->spec.value.v_utf8.str : doc_str(&spec, "coll", NULL);
     return walk_join(w, METHOD_UNION_WITH, from, NULL, &none, part_at(w->arena, &spec, "pipeline"), stage->pushed);
   }
-  for (bson_iter_init(&it, strcmp(name, "$facet") == 0 ? &spec : &none); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(strcmp(name, "$facet") == 0 ? &spec : &none); bson_iter_next(&it);) {
     iter_doc(&inner, &it);
     if (!walk_nested(w, list_stages(w, &inner, NULL))) return false;
   }
@@ -383,9 +378,8 @@ bool statement_of_write(enum write_kind kind, const char *ns, const bson_t *doc,
 }
 
 static bool walk_batch(const struct walk *w, enum write_kind kind) {
-  bson_iter_t it;
   bson_t doc;
-  bson_iter_init(&it, part_at(w->arena, w->body, write_statements_field(kind)));
+  bson_iter_t it = doc_iter(part_at(w->arena, w->body, write_statements_field(kind)));
   for (size_t i = 0; bson_iter_next(&it); i++) {
     iter_doc(&doc, &it);
     if (!statement_of_write(kind, w->command->ns, &doc, i, w->fn, w->ctx)) return false;
@@ -435,9 +429,8 @@ static bool assignment_may_change(const struct statement *s, const char *path, c
 static bool operator_may_change(const struct statement *s, const bson_iter_t *update_operator, const char *path,
                                 bool *certain) {
   const char *name = bson_iter_key(update_operator);
-  bson_iter_t it;
   if (strcmp(name, "$setOnInsert") == 0 || !BSON_ITER_HOLDS_DOCUMENT(update_operator)) return false;
-  for (bson_iter_recurse(update_operator, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(update_operator); bson_iter_next(&it);) {
     const char *target = bson_iter_key(&it);
     if (strcmp(name, "$rename") == 0 && BSON_ITER_HOLDS_UTF8(&it) && path_starts_with(path, bson_iter_utf8(&it, NULL)))
       return true;
@@ -467,10 +460,9 @@ static const char *path_of_element(const bson_iter_t *parent, const bson_iter_t 
 
 static bool stage_may_change(const bson_iter_t *stage, const char *path) {
   const char *name = bson_iter_key(stage);
-  bson_iter_t it;
   if (strcmp(name, "$set") != 0 && strcmp(name, "$addFields") != 0 && strcmp(name, "$unset") != 0) return true;
   if (BSON_ITER_HOLDS_UTF8(stage)) return paths_overlap(path, bson_iter_utf8(stage, NULL));
-  for (bool valid = bson_iter_recurse(stage, &it); valid && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(stage); bson_iter_next(&it);) {
     if (paths_overlap(path, path_of_element(stage, &it))) return true;
   }
   return false;
@@ -488,7 +480,6 @@ static bool pipeline_may_change(const bson_value_t *pipeline, const char *path) 
 
 bool statement_may_change(const struct statement *s, const char *path, bool *certain) {
   bson_t update;
-  bson_iter_t it;
   bson_value_t assigned;
   *certain = false;
   if (s->update.value_type == BSON_TYPE_EOD || path_starts_with(path, "_id")) return false;
@@ -496,7 +487,7 @@ bool statement_may_change(const struct statement *s, const char *path, bool *cer
   view_of(&s->update, &update);
   if (is_replacement(&s->update))
     return assignment_may_change(s, path, path_get(&update, path, &assigned) ? &assigned : NULL, certain);
-  for (bson_iter_init(&it, &update); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&update); bson_iter_next(&it);) {
     if (operator_may_change(s, &it, path, certain)) return true;
   }
   return false;

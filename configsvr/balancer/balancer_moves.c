@@ -140,9 +140,7 @@ static void stop_balancing(struct operation *op, struct balancer_term *term, con
 }
 
 static bool is_hashed(const bson_t *key) {
-  bson_iter_t it;
-  bson_iter_init(&it, key);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) return true;
   }
   return false;

@@ -28,9 +28,8 @@ void obstacles_add(struct obstacles *o, const bson_t *row) {
 }
 
 void obstacles_add_all(struct obstacles *o, const struct obstacles *from) {
-  bson_iter_t it;
   bson_t row;
-  for (bool valid = bson_iter_init(&it, from->rows.bson); valid && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(from->rows.bson); bson_iter_next(&it);) {
     iter_doc(&row, &it);
     obstacles_add(o, &row);
   }

@@ -88,9 +88,8 @@ static bool is_in(const char *const *names, const char *name) {
 
 const bson_t *doc_with(struct arena *a, const bson_t *doc, const bson_t *set, const char *const *unset) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it, with;
-  bson_iter_init(&it, doc);
-  while (bson_iter_next(&it)) {
+  bson_iter_t with;
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (is_in(unset, name)) continue;
     doc_append_iter(out, name, set && bson_iter_init_find(&with, set, name) ? &with : &it);

@@ -31,9 +31,7 @@ static bool parse_points(struct request *r, struct split *s, struct error *err) 
   if (n > SPLIT_POINTS_MAX)
     return error_set(err, ERR_InvalidOptions, "%u split points are more than %d", n, SPLIT_POINTS_MAX);
   s->points = arena_alloc(r->op->arena, n * sizeof *s->points);
-  bson_iter_t it;
-  bson_iter_init(&it, &array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_TypeMismatch, "a split point must be a document");
     bson_t view;
     iter_doc(&view, &it);

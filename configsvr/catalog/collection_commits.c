@@ -72,9 +72,8 @@ static bool refuse_existing(struct commit *c, const struct create *x, const stru
 }
 
 static bool is_key_prefix(const struct shard_key *key, const bson_t *bound) {
-  bson_iter_t it;
   size_t n = 0;
-  for (bson_iter_init(&it, bound); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = doc_iter(bound); bson_iter_next(&it); n++) {
     if (n == key->n || strcmp(bson_iter_key(&it), key->paths[n]) != 0) return false;
   }
   return true;

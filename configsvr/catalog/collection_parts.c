@@ -46,9 +46,7 @@ bool parse_new_chunks(struct request *r, struct arena *a, const bson_t *pattern,
   }
   *out = arena_alloc(a, count * sizeof **out);
   *n = 0;
-  bson_iter_t it;
-  bson_iter_init(&it, &array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
     if (!parse_chunk(a, &it, &(*out)[(*n)++], err)) return false;
   }
   return check_cover(a, &key, *out, *n, err);

@@ -66,12 +66,11 @@ static bool run(struct request *r, struct key_commit *x, struct error *err) {
 
 static bool put_zones(struct commit *c, const struct key_commit *x, struct error *err) {
   bson_t zones, row;
-  bson_iter_t it;
   struct shard_type *shards;
   size_t n;
   if (!doc_doc(x->r->body, "zones", &zones)) return true;
   if (!catalog_read_shards(c->cs, c->arena, &shards, &n, err)) return false;
-  for (bson_iter_init(&it, &zones); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&zones); bson_iter_next(&it);) {
     struct tag_type zone;
     size_t i = 0;
     iter_doc(&row, &it);

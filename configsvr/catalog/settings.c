@@ -93,9 +93,7 @@ bool settings_validate(const bson_t *doc, struct error *err) {
   bool known = false;
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) known |= !strcmp(fields[i].id, id);
   if (!known) return invalid(id, "_id", "is no known setting", err);
-  bson_iter_t it;
-  bson_iter_init(&it, doc);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "_id") == 0) continue;
     if (!validate_field(id, &it, err)) return false;
   }

@@ -108,10 +108,9 @@ static bool complete_bounds(struct commit *c, const struct range *x, const bson_
   if (!shard_key_parse(c->arena, coll.key, &key, err)) return false;
   const bson_t *bounds[] = {x->min, x->max};
   for (size_t i = 0; i < 2; i++) {
-    bson_iter_t it;
     size_t n = 0;
-    bson_iter_init(&it, bounds[i]);
-    while (bson_iter_next(&it) && n < key.n && strcmp(bson_iter_key(&it), key.paths[n]) == 0) {
+    for (bson_iter_t it = doc_iter(bounds[i]);
+         bson_iter_next(&it) && n < key.n && strcmp(bson_iter_key(&it), key.paths[n]) == 0;) {
       bson_type_t t = bson_iter_type(&it);
       bool hash = t == BSON_TYPE_INT64 || t == BSON_TYPE_MINKEY || t == BSON_TYPE_MAXKEY;
       if (key.hashed == (int)n && !hash) {

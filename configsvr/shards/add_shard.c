@@ -118,9 +118,7 @@ static bool find_databases(struct operation *op, struct config_server *cs, struc
     return error_prefix(err, "could not list the databases of %s", x->set.text);
   if (!doc_doc(reply, "databases", &array)) return true;
   x->databases = arena_alloc(op->arena, bson_count_keys(&array) * sizeof *x->databases);
-  bson_iter_t it;
-  bson_iter_init(&it, &array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
     bson_t entry;
     iter_doc(&entry, &it);
     const char *name = doc_str(&entry, "name", "");

@@ -13,12 +13,11 @@ bool untracked_collections_each(struct operation *op, struct config_server *cs, 
                                 void (*fn)(void *ctx, const char *ns), void *ctx, struct error *err) {
   bson_t *body = arena_bson(op->arena), cursor, batch, collection;
   const bson_t *reply, *row;
-  bson_iter_t it;
   BCON_APPEND(body, "listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "filter", "{", "type", "collection",
               "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!shard_call_for(op, cs, shard, db, body, TIMEOUT_MS, &reply, err)) return false;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
-  for (bool more = bson_iter_init(&it, &batch); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
     iter_doc(&collection, &it);
     const char *name = doc_str(&collection, "name", "");
     if (!strncmp(name, "system.", strlen("system."))) continue;

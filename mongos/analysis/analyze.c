@@ -57,12 +57,11 @@ static const bson_t *counting_pipeline(const struct analysis *x) {
 
 static void append_common(const struct analysis *x, const bson_t *counts, bson_t *out) {
   struct bson_array list = {.bson = arena_bson(x->arena)};
-  bson_iter_t it, field;
   bson_t group;
-  for (bool more = bson_iter_init(&it, part_at(x->arena, counts, "common")); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(x->arena, counts, "common")); bson_iter_next(&it);) {
     bson_t *value = arena_bson(x->arena);
     iter_doc(&group, &it);
-    bson_iter_init(&field, part_at(x->arena, &group, "_id"));
+    bson_iter_t field = doc_iter(part_at(x->arena, &group, "_id"));
     for (size_t i = 0; i < x->key.n && bson_iter_next(&field); i++) doc_append_iter(value, x->key.paths[i], &field);
     add_new(&list, BCON_NEW("value", BCON_DOCUMENT(value), "frequency", BCON_INT64(doc_i64(&group, "n", 0))));
   }
@@ -71,9 +70,8 @@ static void append_common(const struct analysis *x, const bson_t *counts, bson_t
 
 // Whether an index of just these fields keeps them so.
 static bool is_unique(const struct analysis *x, const bson_t *indexes) {
-  bson_iter_t it;
   bson_t spec;
-  for (bool more = bson_iter_init(&it, indexes); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (key_is_unique_by_index(&x->key, &spec)) return true;
   }
@@ -129,12 +127,11 @@ static bool check_options(const bson_t *body, struct error *err) {
 }
 
 static bool count_documents(struct analysis *x, struct error *err) {
-  bson_iter_t it;
   bson_t shard;
   x->stats = ask(x, BCON_NEW("collStats", BCON_UTF8(x->collection.coll)), err);
   if (!x->stats) return false;
   x->documents = doc_i64(x->stats, "count", 0);
-  for (bool more = bson_iter_init(&it, part_at(x->arena, x->stats, "shards")); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(x->arena, x->stats, "shards")); bson_iter_next(&it);) {
     iter_doc(&shard, &it);
     x->documents -= doc_i64(&shard, "numOrphanDocs", 0);
   }

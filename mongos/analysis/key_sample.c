@@ -28,9 +28,8 @@ struct sampling {
 static bool add_keys(struct operation *op, struct sampling *j, size_t shard, const bson_t *reply, struct error *err) {
   struct arena *a = op->arena;
   struct key_sample *s = j->out;
-  bson_iter_t it;
   bson_t doc;
-  for (bool more = bson_iter_init(&it, part_at(a, reply, "cursor.firstBatch")); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(a, reply, "cursor.firstBatch")); bson_iter_next(&it);) {
     const bson_t *value;
     iter_doc(&doc, &it);
     if (!shard_key_of_document(j->key, a, &doc, &value, err))

@@ -15,10 +15,9 @@ static bool is_listed(const char *name, const char *const *list) {
 }
 
 static void append_bounds(struct arena *a, const bson_t *series, const bson_t *bounds, bson_t *to) {
-  bson_iter_t it;
   bson_t bound;
   struct bson_array list = BSON_ARRAY_BEGIN(to, "bounds");
-  for (bool more = bson_iter_init(&it, bounds); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(bounds); bson_iter_next(&it);) {
     iter_doc(&bound, &it);
     bson_array_add(&list, buckets_key_of_series(a, series, &bound));
   }

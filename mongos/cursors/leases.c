@@ -140,15 +140,14 @@ static void spare_held(void *ids, const char *host, int64_t id, const bson_t *ls
 // Kills the unlisted cursors of a reply, except those that this router has received since it made its list.
 static void kill_abandoned(struct leases *l, const char *host, const bson_t *reply) {
   bson_t unlisted;
-  bson_iter_t it;
   if (!doc_doc(reply, UNLISTED_CURSORS_FIELD, &unlisted) || bson_empty(&unlisted)) return;
   struct map *ids = map_new(); // a set
-  for (bson_iter_init(&it, &unlisted); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&unlisted); bson_iter_next(&it);) {
     int64_t id = iter_i64(&it);
     (void)map_put(ids, &id, sizeof id, l);
   }
   each_held(l, spare_held, ids);
-  for (bson_iter_init(&it, &unlisted); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&unlisted); bson_iter_next(&it);) {
     int64_t id = iter_i64(&it);
     if (map_get(ids, &id, sizeof id) != NULL) shard_cursor_kill_id(l->rt, host, id);
   }

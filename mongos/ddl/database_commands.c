@@ -89,11 +89,8 @@ static bool hidden(const char *name, bool from_config) {
 }
 
 static void add_databases(struct arena *a, struct database_list *list, const struct shard_call *call) {
-  bson_t databases;
-  bson_iter_t it;
   bool from_config = call->target.shard == NULL;
-  if (!doc_doc(call->reply, "databases", &databases) || !bson_iter_init(&it, &databases)) return;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(call->reply, "databases"); bson_iter_next(&it);) {
     bson_t entry;
     iter_doc(&entry, &it);
     const char *name = doc_str(&entry, "name", "");

@@ -192,11 +192,10 @@ static size_t with_primary(struct arena *a, const struct placement *p, struct ta
 // What the shards have answered to the primary shard, as if they had been called from here.
 static size_t read_answers(struct arena *a, const bson_t *reply, struct shard_call **calls) {
   bson_t answers, one;
-  bson_iter_t it;
   size_t n = 0;
   if (!doc_doc(reply, "answers", &answers)) return 0;
   *calls = arena_zalloc(a, (bson_count_keys(&answers) + 1) * sizeof **calls);
-  for (bson_iter_init(&it, &answers); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = doc_iter(&answers); bson_iter_next(&it); n++) {
     struct shard_call *call = &(*calls)[n];
     call->target = target_unversioned(bson_iter_key(&it));
     iter_doc(&one, &it);
@@ -319,8 +318,7 @@ static void append_plain(const struct shard_call *calls, size_t n, bool sharded,
   for (size_t i = 1; i < n; i++)
     if (calls[i].reply->len > one->reply->len) one = &calls[i];
   forward_reply(&fields, one->reply);
-  bson_iter_t it;
-  for (bson_iter_init(&it, &fields); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&fields); bson_iter_next(&it);) {
     if (sharded && BSON_ITER_HOLDS_INT64(&it))
       doc_append_num(reply, bson_iter_key(&it), bson_iter_int64(&it));
     else

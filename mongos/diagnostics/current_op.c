@@ -34,10 +34,9 @@ static const bson_t *question(struct arena *a, const bson_t *options) {
 // A shard's document under the cluster's names.
 static void append_row(struct arena *a, const char *shard, const bson_iter_t *row, struct bson_array *array) {
   bson_t doc;
-  bson_iter_t it;
   bson_array_begin_doc(array, &doc);
   BSON_APPEND_UTF8(&doc, "shard", shard);
-  for (bool more = bson_iter_recurse(row, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(row); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!strcmp(name, "opid")) {
       BSON_APPEND_UTF8(&doc, name, arena_printf(a, "%s:%lld", shard, (long long)iter_i64(&it)));
@@ -50,14 +49,13 @@ static void append_row(struct arena *a, const char *shard, const bson_iter_t *ro
 
 static bool append_rows(struct arena *a, const struct shard_call *call, struct bson_array *array, struct error *err) {
   bson_t cursor, batch;
-  bson_iter_t it;
   if (!doc_doc(call->reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
   if (doc_i64(&cursor, "id", 0))
     return error_set(err, ERR_BSONObjectTooLarge,
                      "The operations of shard %s exceed 16 MB. Omit idle connections, cursors or sessions, or run "
                      "$currentOp on that shard",
                      call->target.shard);
-  for (bool more = bson_iter_init(&it, &batch); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
     append_row(a, call->target.shard, &it, array);
   }
   return true;

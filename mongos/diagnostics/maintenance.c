@@ -135,15 +135,13 @@ static void add_finding(struct arena *a, struct findings *f, const bson_t *doc) 
 static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {
   static const char *const own[] = {"cursor", "$readPreference", NULL};
   const bson_t *reply;
-  bson_t list, doc;
-  bson_iter_t it;
+  bson_t doc;
   if (database_is_on_config(db)) return true; // nothing of it is on shards
   if (!primary_call(r, db, NULL, false, forward_renamed(r, "_shardsvrCheckMetadataConsistency", NULL, own), &reply,
                     err))
     return false;
   if (!reply) return strcmp(db, r->db) != 0 || error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
-  for (bool more = doc_doc(reply, "inconsistencies", &list) && bson_iter_init(&it, &list);
-       more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(reply, "inconsistencies"); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     add_finding(r->op->arena, f, &doc);
   }

@@ -85,8 +85,7 @@ static bool is_scaled(const char *field) {
 // Returns a shard's reply in the client's scale.
 static const bson_t *scaled_coll_stats(const struct stats_job *j, const struct shard_call *call) {
   bson_t *out = arena_bson(j->r->op->arena);
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, call->reply); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(call->reply); bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it);
     if (is_scaled(field))
       doc_append_num(out, field, iter_i64(&it) / j->scale);

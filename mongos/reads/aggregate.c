@@ -28,9 +28,8 @@ struct aggregate_job {
 static const bson_t *name_shard(void *ctx, struct arena *scratch, const char *shard, const bson_t *doc) {
   if (shard == NULL || doc_has(doc, "shard")) return doc;
   bson_t *named = arena_bson(scratch);
-  bson_iter_t it;
   bool done = false;
-  for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     bool after_ns = strcmp(bson_iter_key(&it), "ns") == 0;
     doc_append_iter(named, NULL, &it);
     if (after_ns) bson_append_utf8(named, "shard", -1, shard, -1);

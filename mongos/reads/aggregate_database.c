@@ -22,8 +22,7 @@ struct rows {
 // false: an element is no object.
 static bool rows_of_array(struct arena *a, const bson_t *array, struct rows *out) {
   out->docs = arena_alloc(a, (bson_count_keys(array) + 1) * sizeof *out->docs);
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, array); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
     uint32_t len;
     const uint8_t *data;

@@ -133,8 +133,8 @@ void explain_append_query(struct request *r, const char *stage, const struct sha
 
 // The router's stages, behind one that stands for its reading of the shards' cursors.
 static void add_stages(struct bson_array *to, const bson_t *stages) {
-  bson_iter_t it, field;
-  for (bool more = bson_iter_init(&it, stages); more && bson_iter_next(&it);) {
+  bson_iter_t field;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     bson_t stage;
     bson_array_begin_doc(to, &stage);
     if (bson_iter_recurse(&it, &field) && bson_iter_next(&field))

@@ -44,8 +44,7 @@ static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err
   size_t n = bson_count_keys(&ids), n_killed = 0, n_missing = 0;
   int64_t *killed = arena_alloc(r->op->arena, (n + 1) * sizeof *killed);
   int64_t *missing = arena_alloc(r->op->arena, (n + 1) * sizeof *missing);
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, &ids); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
     int64_t id = iter_i64(&it);
     if (cursor_kill(router_of(r), id) == CURSOR_KILLED) {
       killed[n_killed++] = id;

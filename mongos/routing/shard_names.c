@@ -34,8 +34,7 @@ static bool append_resolved(struct request *r, const bson_t *doc, const char *fi
 
 static bool append_list(struct request *r, const bson_iter_t *array, bson_t *out, struct error *err) {
   bson_t *list = arena_bson(r->op->arena), element;
-  bson_iter_t it;
-  for (bool more = bson_iter_recurse(array, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       doc_append_iter(list, NULL, &it);
       continue;
@@ -50,8 +49,7 @@ static bool append_list(struct request *r, const bson_iter_t *array, bson_t *out
 }
 
 static bool append_resolved(struct request *r, const bson_t *doc, const char *field, bson_t *out, struct error *err) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     bool meant = !strcmp(bson_iter_key(&it), field);
     if (meant && BSON_ITER_HOLDS_UTF8(&it)) {
       const char *name = bson_iter_utf8(&it, NULL);

@@ -36,13 +36,12 @@ static const bson_t *body_at(struct arena *a, const bson_t *body, uint64_t time,
 // Where drivers look for it: in the cursor, or beside the values of distinct.
 static void say_time(struct arena *a, bson_t *reply, uint64_t time) {
   bson_t cursor, part, *said = arena_bson(a);
-  bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor)) {
     if (!doc_has(reply, "atClusterTime")) doc_append_ts(reply, "atClusterTime", time);
     return;
   }
   if (doc_has(&cursor, "atClusterTime")) return;
-  for (bool more = bson_iter_init(&it, reply); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(reply); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "cursor") != 0) {
       doc_append_iter(said, NULL, &it);
       continue;

@@ -187,8 +187,7 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
 // --- filters ---
 
 static void append_equalities(bson_t *to, const bson_t *key) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     bson_t eq;
     bson_append_document_begin(to, bson_iter_key(&it), -1, &eq);
     doc_append_value(&eq, "$eq", bson_iter_value(&it));

@@ -22,9 +22,8 @@ struct two_phase {
 static const bson_t *statement_with(const struct two_phase *t, const bson_t *filter, const bson_t *update,
                                     bool upsert) {
   bson_t *to = arena_bson(t->r->op->arena);
-  bson_iter_t it;
   bson_append_document(to, "q", -1, filter);
-  for (bool more = bson_iter_init(&it, &t->q.statement); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&t->q.statement); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "q") == 0 || strcmp(name, "upsert") == 0 || strcmp(name, "upsertSupplied") == 0) continue;
     if (update != NULL && (strcmp(name, "u") == 0 || strcmp(name, "c") == 0 || strcmp(name, "arrayFilters") == 0))

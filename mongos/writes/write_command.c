@@ -12,7 +12,6 @@ enum { STATEMENTS_MAX = MESSAGE_MAX_STATEMENTS };
 // A statement's number for retries: its place, unless the client (another router) numbers them itself.
 static bool number_statements(struct request *r, struct write_command *w, struct error *err) {
   bson_t ids;
-  bson_iter_t it;
   uint64_t from = (uint64_t)doc_i64(r->body, "stmtId", 0);
   for (size_t i = 0; i < w->n; i++) w->statements[i].stmt_id = (int32_t)(from + i); // may wrap, clients choose
   if (!doc_doc(r->body, "stmtIds", &ids)) return true;
@@ -23,7 +22,7 @@ static bool number_statements(struct request *r, struct write_command *w, struct
                      bson_count_keys(&ids), w->n);
   }
   size_t i = 0;
-  for (bool more = bson_iter_init(&it, &ids); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
     w->statements[i++].stmt_id = (int32_t)iter_i64(&it);
   }
   return true;

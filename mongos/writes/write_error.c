@@ -10,8 +10,7 @@ void write_error_parse(struct arena *a, const bson_t *entry, int64_t *index, str
   *index = doc_i64(entry, "index", -1);
   error_set(err, (int32_t)doc_i64(entry, "code", ERR_UnknownError), "%s", doc_str(entry, "errmsg", ""));
   bson_t extra = BSON_INITIALIZER;
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, entry); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(entry); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "index") == 0 || strcmp(name, "code") == 0 || strcmp(name, "errmsg") == 0) continue;
     doc_append_iter(&extra, NULL, &it);

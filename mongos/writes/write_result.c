@@ -29,10 +29,9 @@ static void append_cause(bson_t *causes, size_t index, const struct error *err) 
 }
 
 static bool has_cause(const struct write_error *known, int32_t code) {
-  bson_iter_t it;
   bson_t cause;
   if (known->causes == NULL) return known->error.code == code;
-  for (bool more = bson_iter_init(&it, known->causes); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(known->causes); bson_iter_next(&it);) {
     iter_doc(&cause, &it);
     if (doc_i64(&cause, "code", 0) == code) return true;
   }
@@ -74,10 +73,7 @@ void write_result_error(struct write_result *x, size_t index, const struct error
 }
 
 static void add_upserted(struct write_result *x, const bson_t *reply, const size_t *ops, size_t n_ops) {
-  bson_t list;
-  bson_iter_t it;
-  if (!doc_doc(reply, "upserted", &list) || !bson_iter_init(&it, &list)) return;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(reply, "upserted"); bson_iter_next(&it);) {
     bson_t entry;
     bson_value_t id;
     iter_doc(&entry, &it);
@@ -99,14 +95,11 @@ static void add_concern_error(struct write_result *x, const bson_t *reply, const
 }
 
 void write_result_add(struct write_result *x, const bson_t *reply, const size_t *ops, size_t n_ops, const char *shard) {
-  bson_t retried;
-  bson_iter_t it;
   x->n += doc_i64(reply, "n", 0);
   x->n_modified += doc_i64(reply, "nModified", 0);
   add_upserted(x, reply, ops, n_ops);
   add_concern_error(x, reply, shard != NULL ? shard : "config");
-  if (!doc_doc(reply, "retriedStmtIds", &retried) || !bson_iter_init(&it, &retried)) return;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(reply, "retriedStmtIds"); bson_iter_next(&it);) {
     x->retried = arena_grow(x->arena, x->retried, x->n_retried, &x->cap_retried, sizeof *x->retried);
     x->retried[x->n_retried++] = (int32_t)iter_i64(&it);
   }

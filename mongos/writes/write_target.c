@@ -70,11 +70,9 @@ static bool target_insert(struct write_targeter *t, const struct write_statement
 // What each shard would refuse is refused once.
 static bool check_update(struct arena *a, const struct write_query *q, struct error *err) {
   bson_t doc;
-  bson_iter_t it;
   if (q->update.value_type != BSON_TYPE_DOCUMENT) return true;
   doc_view(&doc, q->update.value.v_doc.data, q->update.value.v_doc.data_len);
-  bson_iter_init(&it, &doc);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&doc); bson_iter_next(&it);) {
     if ((bson_iter_key(&it)[0] == '$') == !q->replacement) continue;
     return error_set(err, ERR_UnsupportedFormat,
                      "update document %s has mixed $operator and non-$operator style fields", doc_text(a, &doc));

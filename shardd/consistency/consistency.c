@@ -37,7 +37,6 @@ static const bson_t *part_of(struct arena *a, const bson_t *doc, const char *nam
 // What listCollections or listIndexes answers on a shard, by name. NULL: err.
 static struct map *list(struct operation *op, const struct check *c, size_t shard, bson_t *body, struct error *err) {
   const bson_t *reply;
-  bson_iter_t it;
   bson_t doc;
   BCON_APPEND(body, "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!peer_call(op, c->sh, c->shards.names[shard], c->r->db, body, PEER_TIMEOUT_MS, true, &reply, err)) return NULL;
@@ -47,7 +46,7 @@ static struct map *list(struct operation *op, const struct check *c, size_t shar
     return NULL;
   }
   struct map *by_name = map_in_arena(op->arena);
-  for (bool more = bson_iter_init(&it, part_of(op->arena, cursor, "firstBatch")); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_of(op->arena, cursor, "firstBatch")); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     (void)map_puts(by_name, doc_str(&doc, "name", ""), (void *)doc_copy(op->arena, &doc));
   }
@@ -56,9 +55,8 @@ static struct map *list(struct operation *op, const struct check *c, size_t shar
 
 // Adds {k, v} for each field of `a` that `b` has not, or with another value.
 static void add_differences(const bson_t *a, const bson_t *b, struct bson_array *to) {
-  bson_iter_t it;
   bson_value_t other;
-  for (bool more = bson_iter_init(&it, a); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(a); bson_iter_next(&it);) {
     if (doc_value(b, bson_iter_key(&it), &other) && value_compare(bson_iter_value(&it), &other) == 0) continue;
     bson_t *pair = BCON_NEW("k", BCON_UTF8(bson_iter_key(&it)), "v", BCON_ITER(&it));
     bson_array_add(to, pair);
@@ -219,15 +217,14 @@ static bool check_database(struct operation *op, struct check *c, struct error *
 
 static void keep_repeated(struct arena *a, struct check *c) {
   struct map *before = map_in_arena(a);
-  bson_iter_t it;
   bson_t doc;
-  for (bool more = bson_iter_init(&it, c->found.bson); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(c->found.bson); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     (void)map_put(before, bson_get_data(&doc), doc.len, c);
   }
   bson_reinit(c->found.bson);
   c->found = (struct bson_array){.bson = c->found.bson};
-  for (bool more = bson_iter_init(&it, c->findings.bson); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(c->findings.bson); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (!c->passes || map_get(before, bson_get_data(&doc), doc.len)) bson_array_add(&c->found, &doc);
   }

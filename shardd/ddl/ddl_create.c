@@ -55,12 +55,10 @@ static const bson_t *make_document(struct arena *a, const struct shard_collectio
 // The shards that the document's chunks are on, but for this one.
 static void other_owners(struct arena *a, const struct shard *sh, const bson_t *doc, struct shard_list *out) {
   bson_t chunks;
-  bson_iter_t it;
   *out = (struct shard_list){0};
   if (!doc_doc(doc, "chunks", &chunks)) return;
   out->names = arena_alloc(a, (bson_count_keys(&chunks) + 1) * sizeof *out->names);
-  bson_iter_init(&it, &chunks);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&chunks); bson_iter_next(&it);) {
     bson_t chunk;
     iter_doc(&chunk, &it);
     const char *shard = doc_str(&chunk, "shard", "");
@@ -368,9 +366,7 @@ static bool create_untracked(struct request *r, bson_t *reply, struct error *err
            (!there || create_is_same(r->op->arena, there, r->body, err));
   bson_t *cmd = arena_bson(r->op->arena), *answer = arena_bson(r->op->arena);
   BSON_APPEND_UTF8(cmd, "create", r->coll);
-  bson_iter_t it;
-  bson_iter_init(&it, r->body);
-  while (bson_iter_next(&it))
+  for (bson_iter_t it = doc_iter(r->body); bson_iter_next(&it);)
     if (!own_field(bson_iter_key(&it))) doc_append_iter(cmd, NULL, &it);
   // If a later write creates the collection first, this command has no effect.
   return ddl_decide(r->op, sh, err) && dispatch_local(sh->node.dispatcher, r->op, r->db, cmd, answer, err);

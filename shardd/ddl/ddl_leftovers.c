@@ -21,9 +21,8 @@ static bool is_of_ddl(const char *owner) {
 
 static bool has_owner(struct arena *a, const bson_t *reply, const char *owner) {
   bson_t cursor, batch, doc, id;
-  bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true; // not understood
-  for (bson_iter_init(&it, &batch); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
     uint8_t uuid[16];
     iter_doc(&doc, &it);
     if (doc_uuid(&doc, "uuid", uuid) && doc_doc(&doc, "_id", &id) &&

@@ -183,9 +183,7 @@ static void run(struct operation *op, void *arg) {
 
 static const bson_t *wanted_of(struct arena *a, const bson_t *body) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
-  bson_iter_init(&it, body);
-  while (bson_iter_next(&it))
+  for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);)
     if (!known_field_is_generic(bson_iter_key(&it))) doc_append_iter(out, NULL, &it);
   return out;
 }

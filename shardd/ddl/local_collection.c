@@ -41,9 +41,7 @@ void collection_plan_append(bson_t *to, const struct collection *c) {
 // --- indexes that are not those of the other shard ---
 
 static bool is_stale(const bson_t *specs, const struct index *i) {
-  bson_iter_t it;
-  bson_iter_init(&it, specs);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
     bson_t spec;
     iter_doc(&spec, &it);
     if (doc_compare(&spec, i->spec) == 0) return false;

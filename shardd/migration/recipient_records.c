@@ -39,9 +39,7 @@ void records_add(struct write *w, const struct collection *c, const struct recor
 }
 
 static void keep(struct arena *a, const bson_t *records, struct record_list *l) {
-  bson_iter_t it;
-  bson_iter_init(&it, records);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(records); bson_iter_next(&it);) {
     bson_t record;
     iter_doc(&record, &it);
     if (l->n == l->cap) l->docs = array_grow(l->docs, &l->cap, l->n + 1, sizeof *l->docs);

@@ -276,9 +276,7 @@ static bool put_document(struct writer *x, const bson_t *doc, bool may_exist, st
 // --- the clone ---
 
 static bool write_array(struct writer *x, const bson_t *array, bool may_exist, struct error *err) {
-  bson_iter_t it;
-  bson_iter_init(&it, array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     bson_t doc;
     iter_doc(&doc, &it);
     const bson_t *received = corrupt_if_requested(x->op->arena, &doc);
@@ -359,9 +357,7 @@ static bool delete_staged(struct writer *x, const bson_value_t *id, struct error
 }
 
 static bool delete_array(struct writer *x, const bson_t *array, struct error *err) {
-  bson_iter_t it;
-  bson_iter_init(&it, array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     bson_t doc;
     bson_value_t id;
     iter_doc(&doc, &it);

@@ -165,9 +165,7 @@ static bool already_split(struct operation *op, const struct shard *sh, const st
                           const struct routing *r) {
   struct error err = {0};
   const bson_t *from = s->min;
-  bson_iter_t it;
-  bson_iter_init(&it, s->keys);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(s->keys); bson_iter_next(&it);) {
     bson_t key;
     iter_doc(&key, &it);
     const bson_t *to = doc_copy(op->arena, &key);

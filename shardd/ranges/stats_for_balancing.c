@@ -48,15 +48,13 @@ static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
   const struct shard *sh = shard_of(r);
   int64_t scale = doc_i64(r->body, "scaleFactor", 1);
   bson_t collections, stats;
-  bson_iter_t it;
   if (!doc_doc(r->body, "collections", &collections))
     return error_set(err, ERR_NoSuchKey, "Missing required field 'collections'");
   if (scale < 1) return error_set(err, ERR_BadValue, "scaleFactor must be positive");
   BSON_APPEND_ARRAY_BEGIN(reply, "stats", &stats);
   struct bson_array out = {.bson = &stats};
   struct orphan_list orphans = {.arena = r->op->arena};
-  bson_iter_init(&it, &collections);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&collections); bson_iter_next(&it);) {
     bson_t one;
     uint8_t uuid[16];
     iter_doc(&one, &it);

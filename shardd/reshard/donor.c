@@ -181,9 +181,8 @@ static bool send_stored_records(struct operation *op, struct donor *d, struct er
   if (!d->records && !begin_records(d, err)) return false;
   while (!d->records_read && next_if_time_remains(d)) {
     bson_t *page = arena_bson(d->scratch), record;
-    bson_iter_t it;
     d->records_read = !session_scan_next(d->records, page);
-    for (bson_iter_init(&it, page); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(page); bson_iter_next(&it);) {
       iter_doc(&record, &it);
       if (!send_record(op, d, &record, err)) return false;
     }
@@ -210,12 +209,11 @@ static bool read_group(struct donor *d, const bson_value_t *id, struct bson_arra
 // The deletion is in the batch of the first document or in an earlier one, so the recipients apply it first.
 static bool send_group(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
   struct bson_array group = {.bson = arena_bson(d->scratch)};
-  bson_iter_t it;
   bson_t doc;
   if (!read_group(d, id, &group, err) || !flush_if_full(op, d, 0, err)) return false;
   d->changes++;
   outbox_deletion(d->outbox, d->scratch, id);
-  for (bson_iter_init(&it, group.bson); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(group.bson); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (!flush_if_full(op, d, doc.len, err) || !outbox_document(d->outbox, d->scratch, &doc, false, err)) return false;
   }

@@ -40,8 +40,7 @@ static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t
   struct chunk_version any = chunk_version_ignored();
   size_t n = 0;
   bson_t row, min, max;
-  bson_iter_t it;
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     iter_doc(&row, &it);
     if (!doc_doc(&row, "min", &min) || !doc_doc(&row, "max", &max)) continue; // chunk_map_make() rejects the gap
     chunks[n++] = (struct chunk){.min = bound_key(a, &min),
@@ -148,9 +147,8 @@ struct send_state {
 
 static void capture_rejected(struct outbox *o, const bson_t *reply) {
   bson_t ids;
-  bson_iter_t it;
   if (!doc_doc(reply, "refused", &ids)) return;
-  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) capture_note(o->capture, bson_iter_value(&it));
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) capture_note(o->capture, bson_iter_value(&it));
 }
 
 static void send_batch(struct operation *op, size_t i, void *ctx) {

@@ -146,9 +146,8 @@ static bool apply_element(struct receiver *rx, const bson_t *element, element_fn
 
 static bool apply_list(struct receiver *rx, const bson_t *batch, const char *name, element_fn fn, struct error *err) {
   bson_t list, element;
-  bson_iter_t it;
   if (!doc_doc(batch, name, &list)) return error_set(err, ERR_NoSuchKey, "The batch has no %s", name);
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
     iter_doc(&element, &it);
     const bson_t *received = fn == put_document ? corrupt_if_requested(rx->op->arena, &element) : &element;
     if (received && !apply_element(rx, received, fn, err)) return false;

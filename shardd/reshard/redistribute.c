@@ -26,8 +26,7 @@ static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **ind
   struct bson_array all = {.bson = arena_bson(a)};
   const char *name = index_name_of(a, key);
   bson_t other, *spec = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, *indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(*indexes); bson_iter_next(&it);) {
     iter_doc(&other, &it);
     if (!strcmp(doc_str(&other, "name", ""), name))
       return error_set(err, ERR_InvalidOptions,
@@ -143,9 +142,8 @@ static bool choose_chunks(struct operation *op, struct lead *co, struct layout *
   for (bool more = wanted > 0; more; more = reshard_sum_replies(co, "more") > 0) {
     if (!reshard_send_step(op, co, "sample", fields, err)) return false;
     for (size_t i = 0; i < co->shards.n; i++) {
-      bson_iter_t it;
       if (!doc_doc(co->replies[i], "keys", &keys)) continue;
-      for (bson_iter_init(&it, &keys); bson_iter_next(&it);) {
+      for (bson_iter_t it = doc_iter(&keys); bson_iter_next(&it);) {
         iter_doc(&key, &it);
         sample = arena_grow(a, sample, n, &cap, sizeof(const bson_t *));
         sample[n++] = doc_copy(a, &key);

@@ -136,8 +136,7 @@ static bool sample(struct request *r, struct reshard_participant *p, bson_t *rep
 static bool send_earlier_records(struct operation *op, const struct reshard_participant *p, const bson_t *recipients,
                                  struct error *err) {
   struct shard_list to = {.names = arena_alloc(op->arena, (bson_count_keys(recipients) + 1) * sizeof *to.names)};
-  bson_iter_t it;
-  for (bson_iter_init(&it, recipients); bson_iter_next(&it);) to.names[to.n++] = bson_iter_key(&it);
+  for (bson_iter_t it = doc_iter(recipients); bson_iter_next(&it);) to.names[to.n++] = bson_iter_key(&it);
   return retry_records_send_earlier(op, p->sh, p->ns, p->routing->collection.uuid, &to, err);
 }
 

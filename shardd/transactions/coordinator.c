@@ -167,10 +167,8 @@ static void delete_decision_if_delivered(struct operation *op, const struct coor
 // --- coordinateCommitTransaction ---
 
 static bool read_participants(struct request *r, struct coordination *c, const bson_t *list, struct error *err) {
-  bson_iter_t it;
   c->others = arena_zalloc(r->op->arena, (bson_count_keys(list) + 1) * sizeof *c->others);
-  (void)bson_iter_init(&it, list);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     bson_t element;
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_TypeMismatch, "participants must be documents");
     iter_doc(&element, &it);
@@ -351,11 +349,9 @@ static bool read_id(const bson_t *doc, struct coordination *c) {
 static void redeliver_decision(struct operation *op, struct shard *sh, const bson_t *doc) {
   struct coordination c = {.sh = sh, .commit = true};
   bson_t shards;
-  bson_iter_t it;
   if (!read_id(doc, &c) || !doc_timestamp(doc, "time", &c.time) || !doc_doc(doc, "shards", &shards)) return;
   c.others = arena_zalloc(op->arena, (bson_count_keys(&shards) + 1) * sizeof *c.others);
-  (void)bson_iter_init(&it, &shards);
-  while (bson_iter_next(&it))
+  for (bson_iter_t it = doc_iter(&shards); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it)) c.others[c.n++].shard = bson_iter_utf8(&it, NULL);
   op_parallel(op, c.n, send_decision, &c);
   delete_decision_if_delivered(op, &c);

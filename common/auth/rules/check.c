@@ -43,8 +43,7 @@ bool fields_differ(struct check *c, const bson_t *doc) {
   enum { MOST_FIELDS = 100 };
   const char *seen[MOST_FIELDS];
   size_t n = 0;
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it); n++) {
     if (n == MOST_FIELDS) return error_set(c->err, ERR_BadValue, "More than %d options are given", MOST_FIELDS);
     seen[n] = bson_iter_key(&it);
     for (size_t i = 0; i < n; i++)

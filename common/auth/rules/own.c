@@ -26,10 +26,9 @@ static const bson_t **claim_of(const struct check *c, const bson_iter_t *id) {
 // What it took to open the cursor is asked again: a change stream ends for who has lost the role.
 bool check_get_more(struct check *c) {
   const bson_t **claim = claim_of(c, &c->r->first);
-  bson_iter_t it;
   if (!claim) return true; // for the handler to say
   if (!is_own(c, *claim)) return refuse(c, "the cursor is another user's");
-  for (bson_iter_init(&it, *claim); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(*claim); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && !need(c, bson_iter_key(&it), bson_iter_utf8(&it, NULL))) return false;
   return true;
 }
@@ -44,9 +43,8 @@ static bool may_kill(const struct check *c, const bson_t *claim) {
 
 bool check_kill_cursors(struct check *c) {
   bson_t ids;
-  bson_iter_t it;
   if (!request_required_doc(c->r, "cursors", &ids, c->err)) return false;
-  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
     const bson_t **claim = claim_of(c, &it);
     if (claim && !may_kill(c, *claim)) return refuse(c, "the cursor is another user's");
   }
@@ -86,10 +84,9 @@ bool check_sessions(struct check *c) {
   bool any = !strcmp(c->r->name, "killSessions") && may(c, RESOURCE_CLUSTER, "killAnySession");
   bson_t lsid;
   struct bson_array named = {.bson = arena_bson(c->arena)};
-  bson_iter_t it;
   uint8_t id[16];
   if (!BSON_ITER_HOLDS_ARRAY(&c->r->first)) return true; // for the handler to refuse
-  for (bson_iter_recurse(&c->r->first, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(&c->r->first); bson_iter_next(&it);) {
     if (named.n > MESSAGE_MAX_STATEMENTS)
       return error_set(c->err, ERR_InvalidLength, "Too many sessions are named at once");
     iter_doc(&lsid, &it);

@@ -27,9 +27,8 @@ static bool check_union(struct check *c, const struct step *s) {
 }
 
 static bool check_facet(struct check *c, const struct step *s) {
-  bson_iter_t it;
   bson_t stages;
-  for (bson_iter_init(&it, &s->spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&s->spec); bson_iter_next(&it);) {
     iter_doc(&stages, &it);
     if (!check_stages(c, &stages, s->source, false)) return false;
   }
@@ -73,9 +72,8 @@ static bool check_catalog(struct check *c, const struct step *s) {
 static bool narrow(struct check *c, const bson_t *filter) {
   bson_t stages;
   struct bson_array narrowed = {.bson = arena_bson(c->arena)};
-  bson_iter_t it;
   (void)doc_doc(c->body, "pipeline", &stages);
-  for (bson_iter_init(&it, &stages); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&stages); bson_iter_next(&it);) {
     bson_array_add_iter(&narrowed, &it);
     if (narrowed.n == 1)
       BCON_APPEND(narrowed.bson, bson_array_next_key(&narrowed), "{", "$match", BCON_DOCUMENT((bson_t *)filter), "}");
@@ -91,9 +89,8 @@ static bool check_operations(struct check *c, const struct step *s) {
 }
 
 static bool names_other_users(const struct check *c, const bson_t *spec) {
-  bson_t users, named;
-  bson_iter_t it;
-  for (bool more = doc_doc(spec, "users", &users) && bson_iter_init(&it, &users); more && bson_iter_next(&it);) {
+  bson_t named;
+  for (bson_iter_t it = doc_children(spec, "users"); bson_iter_next(&it);) {
     iter_doc(&named, &it);
     if (strcmp(doc_str(&named, "user", ""), c->r->user->user) != 0 ||
         strcmp(doc_str(&named, "db", ""), c->r->user->db) != 0)
@@ -177,8 +174,7 @@ static bool check_step(struct check *c, const struct step *s) {
   if (!pipeline_knows_stage(s->name))
     return error_set(c->err, 40324, "Unrecognized pipeline stage name: '%s'", s->name);
   if (!rule->name) return need_membership(c, s->name);
-  bson_iter_t it;
-  for (bson_iter_init(&it, &s->spec); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(&s->spec); bson_iter_next(&it);)
     if (*bson_iter_key(&it) == '$' && !need_membership(c, bson_iter_key(&it))) return false;
   if (rule->check != check_facet && !fields_differ(c, &s->spec)) return false;
   if (rule->check) return rule->check(c, s);
@@ -187,8 +183,7 @@ static bool check_step(struct check *c, const struct step *s) {
 
 static bool check_stages(struct check *c, const bson_t *stages, const char *source, bool outermost) {
   struct step s = {.source = source, .leads = outermost};
-  bson_iter_t it;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it); s.leads = false) {
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it); s.leads = false) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it))
       return error_set(c->err, ERR_TypeMismatch, "Each element of the 'pipeline' array must be an object");
     iter_doc(&s.stage, &it);

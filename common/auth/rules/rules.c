@@ -53,12 +53,11 @@ static bool is_internal_field(const char *name) {
 }
 
 static bool check_envelope(struct check *c) {
-  bson_iter_t it;
   bson_t lsid, let;
   if (!fields_differ(c, c->body)) return false;
   if (doc_doc(c->body, "let", &let) && doc_has(&let, "USER_ROLES"))
     return refuse(c, "nobody chooses their $$USER_ROLES");
-  for (bson_iter_init(&it, c->body); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(c->body); bson_iter_next(&it);)
     if (is_internal_field(bson_iter_key(&it)) && !need_membership(c, bson_iter_key(&it))) return false;
   if (strcmp(doc_str(c->body, "$db", c->r->db), c->r->db) != 0)
     return error_set(c->err, ERR_InvalidNamespace, "$db names another database than %s", c->r->db);

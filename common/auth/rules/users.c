@@ -9,12 +9,11 @@
 static bool need_for_each(struct check *c, const char *action) {
   struct names roles = {.arena = c->arena};
   bson_t list, one, resource;
-  bson_iter_t it;
   if (!names_parse(&roles, c->body, "roles", "role", c->r->db, c->err)) return false;
   for (size_t i = 0; i < roles.n; i++)
     if (!need(c, resource_database(c->arena, roles.ids[i]), action)) return false;
   if (!doc_doc(c->body, "privileges", &list)) return true;
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
     iter_doc(&one, &it);
     const char *db = doc_doc(&one, "resource", &resource) ? doc_str(&resource, "db", "") : "";
     if (!need(c, namespace_resource(c, *db ? db : "admin"), action)) return false;

@@ -187,10 +187,7 @@ static void add_member(struct replica_set *s, const char *host) {
 }
 
 static void append_hosts(const bson_t *hello, const char *field, struct buf *to) {
-  bson_t list;
-  bson_iter_t it;
-  if (!doc_doc(hello, field, &list) || !bson_iter_init(&it, &list)) return;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(hello, field); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) buf_printf(to, "%s%s", to->len ? "," : "", bson_iter_utf8(&it, NULL));
   }
 }

@@ -93,8 +93,7 @@ static const char *translate(struct arena *a, const struct translation *t, const
 }
 
 static void append_translated(struct arena *a, const struct translation *t, const bson_t *description, bson_t *reply) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, description); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(description); bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it), *address;
     if (!strcmp(field, "me") || !strcmp(field, "primary")) {
       bson_append_utf8(reply, field, -1, translate(a, t, bson_iter_utf8(&it, NULL)), -1);

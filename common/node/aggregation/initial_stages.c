@@ -115,9 +115,7 @@ static bool coll_stats(struct stage_request *s, struct error *err) {
   BSON_APPEND_UTF8(doc, "ns", s->ns);
   BSON_APPEND_UTF8(doc, "host", n->host_port);
   BSON_APPEND_DATE_TIME(doc, "localTime", clock_wall_ms());
-  bson_iter_t it;
-  bson_iter_init(&it, s->argument);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(s->argument); bson_iter_next(&it);) {
     if (!coll_stats_part(s, c, &it, doc, err)) return false;
   }
   append_doc(s, doc);
@@ -194,9 +192,7 @@ static bool documents(struct stage_request *s, struct error *err) {
   bson_value_t list;
   if (!e || !expression_eval(e, s->arena, nothing, &list, err)) return false;
   if (list.value_type != BSON_TYPE_ARRAY) return error_set(err, 5858203, "an array is expected");
-  bson_iter_t it;
-  bson_iter_init(&it, value_child(s->arena, &list));
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(value_child(s->arena, &list)); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, 40228, "$documents needs an array of objects");
     append_doc(s, iter_child(s->arena, &it));
   }

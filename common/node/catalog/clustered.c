@@ -10,8 +10,7 @@
 
 static bool check_fields(const bson_t *spec, struct error *err) {
   static const char *const known[] = {"v", "key", "name", "unique"}, *const needed[] = {"key", "unique"};
-  bson_iter_t it;
-  for (bson_iter_init(&it, spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     bool found = false;
     for (size_t i = 0; i < 4; i++) found = found || !strcmp(known[i], bson_iter_key(&it));
     if (!found)
@@ -78,8 +77,7 @@ void clustered_append(struct arena *a, const bson_t *command, bson_t *options) {
 // seconds < 0: none.
 static const bson_t *with_expiry(struct arena *a, const bson_t *doc, const char *before, int32_t seconds) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (!strcmp(bson_iter_key(&it), "expireAfterSeconds")) continue;
     if (seconds >= 0 && before && !strcmp(bson_iter_key(&it), before))
       BSON_APPEND_INT32(out, "expireAfterSeconds", seconds);

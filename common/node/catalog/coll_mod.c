@@ -77,8 +77,7 @@ static bool take_field(struct arena *a, const bson_iter_t *it, struct index_chan
 }
 
 static bool parse_index(struct arena *a, const bson_t *spec, struct index_change *out, struct error *err) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, spec); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);)
     if (!BSON_ITER_HOLDS_NULL(&it) && !take_field(a, &it, out, err)) return false;
   if (out->name && out->key) return error_set(err, ERR_InvalidOptions, "Cannot specify both key pattern and name.");
   if (!out->name && !out->key)
@@ -135,8 +134,7 @@ static bool check_hiding(struct ddl *d, const struct collection *c, const struct
 }
 
 static bool is_hashed(const bson_t *key) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it)) return true;
   return false;
 }
@@ -343,8 +341,7 @@ static bool option_is_implied(bson_iter_t *option, const bson_t *other) {
 }
 
 static bool options_are_implied(const bson_t *options, const bson_t *other) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, options); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);)
     if (!option_is_implied(&it, other)) return false;
   return true;
 }

@@ -72,9 +72,8 @@ const bson_t *create_options(struct arena *a, const bson_t *command) {
 
 // The order of the options and the types of their numbers do not matter.
 static bool same_options(const bson_t *x, const bson_t *y) {
-  bson_iter_t it;
   bson_value_t other;
-  for (bson_iter_init(&it, x); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(x); bson_iter_next(&it);)
     if (!doc_value(y, bson_iter_key(&it), &other) || value_compare(bson_iter_value(&it), &other) != 0) return false;
   return bson_count_keys(x) == bson_count_keys(y);
 }

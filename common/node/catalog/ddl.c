@@ -124,9 +124,8 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
 static bool number_indexes(struct arena *a, const bson_t *specs, const bson_t **out, struct error *err) {
   bson_t *list = arena_bson(a);
   *out = list;
-  bson_iter_t it;
   if (!specs) return true;
-  bson_iter_init(&it, specs);
+  bson_iter_t it = doc_iter(specs);
   uint32_t n = 0;
   while (bson_iter_next(&it)) {
     const bson_t *spec, *child = iter_child(a, &it);

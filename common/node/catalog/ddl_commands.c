@@ -202,9 +202,8 @@ bool rename_collection_run(struct request *r, bson_t *reply, struct error *err) 
 // --- indexes ---
 
 static bool asks_for_clustered(const bson_t *body) {
-  bson_t list, spec;
-  bson_iter_t it;
-  for (bool more = doc_doc(body, "indexes", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+  bson_t spec;
+  for (bson_iter_t it = doc_children(body, "indexes"); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (doc_bool(&spec, "clustered", false)) return true;
   }

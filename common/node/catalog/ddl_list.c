@@ -95,10 +95,9 @@ static void list_virtual(void *ctx, const bson_t *doc) {
 static bool filter_listed(struct collections *l, struct error *err) {
   const bson_t *all = l->docs;
   bson_t doc;
-  bson_iter_t it;
   l->docs = arena_bson(l->r->op->arena);
   l->n = 0;
-  for (bson_iter_init(&it, all); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(all); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (match_doc(l->filter, &doc)) append_element(l->docs, l->n++, &doc);
     if (!match_ok(l->filter, err)) return false;

@@ -15,11 +15,11 @@ static bool wrong_type(const char *command, const char *field, const bson_iter_t
 }
 
 bool images_check(const char *command, const bson_t *body, struct error *err) {
-  bson_iter_t it, field;
+  bson_iter_t it;
   bool given = false;
   if (!doc_get(body, option, &it) || BSON_ITER_HOLDS_NULL(&it)) return true;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return wrong_type(command, "", &it, "object", err);
-  for (bool more = bson_iter_recurse(&it, &field); more && bson_iter_next(&field);) {
+  for (bson_iter_t field = iter_children(&it); bson_iter_next(&field);) {
     if (strcmp(bson_iter_key(&field), "enabled") != 0)
       return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s.%s' is an unknown field.", command, option,
                        bson_iter_key(&field));

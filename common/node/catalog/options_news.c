@@ -24,10 +24,10 @@ static void append_bucketing(const bson_t *series, bson_t *to) {
 void options_announce(struct arena *a, struct change_list *l, const struct collection *c, const bson_t *options) {
   // Each of these options has the value with which collMod removes it.
   bson_t *removals = arena_bson(a), *command = arena_bson(a), *about = arena_bson(a), series;
-  bson_iter_t it, given;
+  bson_iter_t given;
   BCON_APPEND(removals, "validator", "{", "}", "validationLevel", "strict", "validationAction", "error",
               "expireAfterSeconds", "off", "changeStreamPreAndPostImages", "{", "enabled", BCON_BOOL(false), "}");
-  for (bson_iter_init(&it, removals); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(removals); bson_iter_next(&it);)
     if (differs(c->options, options, bson_iter_key(&it)))
       doc_append_iter(command, NULL, doc_get(options, bson_iter_key(&it), &given) ? &given : &it);
   if (c->traits->capped && doc_get(options, "size", &given)) doc_append_iter(command, "cappedSize", &given);

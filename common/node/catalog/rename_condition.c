@@ -23,10 +23,9 @@ static bool has_index(const struct collection *c, const bson_t *spec) {
 
 static bool has_same_indexes(const bson_t *condition, const struct collection *c) {
   bson_t indexes, spec;
-  bson_iter_t it;
   size_t ready = 0;
   if (!doc_doc(condition, "indexes", &indexes)) return false;
-  for (bson_iter_init(&it, &indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (!has_index(c, &spec)) return false;
   }

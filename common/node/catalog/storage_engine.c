@@ -6,8 +6,7 @@
 #include "common/bson/doc.h"
 
 static bool check_settings(const bson_iter_t *engine, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_recurse(engine, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(engine); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "configString") != 0)
       return error_set(err, ERR_InvalidOptions, "'%s' is not a supported option.", bson_iter_key(&it));
     if (!BSON_ITER_HOLDS_UTF8(&it)) return error_set(err, ERR_TypeMismatch, "'configString' must be a string.");
@@ -17,9 +16,8 @@ static bool check_settings(const bson_iter_t *engine, struct error *err) {
 
 bool storage_engine_check(const bson_t *holder, struct error *err) {
   bson_t engines;
-  bson_iter_t it;
   if (!doc_doc(holder, "storageEngine", &engines)) return true;
-  for (bson_iter_init(&it, &engines); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&engines); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!BSON_ITER_HOLDS_DOCUMENT(&it))
       return error_set(err, ERR_BadValue, "'storageEngine.%s' has to be an embedded document.", name);

@@ -59,8 +59,7 @@ static const char *first_given(const bson_t *command, const char *const *options
 
 const bson_t *time_series_with_expiry(struct arena *a, const bson_t *options, int32_t seconds) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, options); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
     if (seconds >= 0 && !strcmp(bson_iter_key(&it), "timeseries"))
       BSON_APPEND_INT64(out, "expireAfterSeconds", seconds);
     if (strcmp(bson_iter_key(&it), "expireAfterSeconds") != 0) doc_append_iter(out, NULL, &it);

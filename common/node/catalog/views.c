@@ -37,8 +37,7 @@ static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *
   struct bson_array out = {.bson = arena_bson(a)};
   const bson_t *parts[] = {first, second};
   for (size_t i = 0; i < 2; i++) {
-    bson_iter_t it;
-    for (bool more = bson_iter_init(&it, parts[i]); more && bson_iter_next(&it);) bson_array_add_iter(&out, &it);
+    for (bson_iter_t it = doc_iter(parts[i]); bson_iter_next(&it);) bson_array_add_iter(&out, &it);
   }
   return out.bson;
 }
@@ -108,8 +107,7 @@ static bool visit_stage(const struct graph *g, const char *db, const char *name,
   if (argument->value_type != BSON_TYPE_DOCUMENT) return true;
   doc_view(&doc, argument->value.v_doc.data, argument->value.v_doc.data_len);
   if (!strcmp(name, "$facet") || !strcmp(name, "$_internalFacetParts") || !strcmp(name, "$_internalFacetMerge")) {
-    bson_iter_t it;
-    for (bool more = bson_iter_init(&it, &doc); more && bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(&doc); bson_iter_next(&it);) {
       iter_doc(&stages, &it);
       if (!visit_stages(g, db, &stages, depth)) return false;
     }
@@ -120,8 +118,8 @@ static bool visit_stage(const struct graph *g, const char *db, const char *name,
 }
 
 static bool visit_stages(const struct graph *g, const char *db, const bson_t *stages, int depth) {
-  bson_iter_t it, stage;
-  for (bool more = bson_iter_init(&it, stages); more && bson_iter_next(&it);) {
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it) || !bson_iter_recurse(&it, &stage) || !bson_iter_next(&stage)) continue;
     if (!visit_stage(g, db, bson_iter_key(&stage), bson_iter_value(&stage), depth)) return false;
   }

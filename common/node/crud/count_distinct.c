@@ -14,9 +14,7 @@
 // count's limit may be negative: its absolute value counts.
 static bool parse_count(struct operation *op, struct arena *a, const bson_t *body, struct query *q, struct error *err) {
   bson_t *plain = arena_bson(a);
-  bson_iter_t it;
-  bson_iter_init(&it, body);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);) {
     if (!strcmp(bson_iter_key(&it), "limit") && iter_is_number(&it) && iter_i64(&it) < 0) {
       BSON_APPEND_INT64(plain, "limit", iter_i64(&it) == INT64_MIN ? INT64_MAX : -iter_i64(&it));
     } else {
@@ -107,10 +105,8 @@ static bool add_reached(void *ctx, const bson_value_t *v) {
   if (!v) return true;
   if (v->value_type != BSON_TYPE_ARRAY) return add_value(d, v);
   bson_t array;
-  bson_iter_t it;
   if (!bson_init_static(&array, v->value.v_doc.data, v->value.v_doc.data_len)) return true;
-  bson_iter_init(&it, &array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
     if (!add_value(d, bson_iter_value(&it))) return false;
   }
   return true;

@@ -40,9 +40,7 @@ struct reading *find_reading(struct find *f) {
 
 // Only a list of top-level fields.
 static bool projection_is_simple(const bson_t *spec) {
-  bson_iter_t it;
-  bson_iter_init(&it, spec);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     bool flag = iter_is_number(&it) || BSON_ITER_HOLDS_BOOL(&it);
     if (!flag || strchr(bson_iter_key(&it), '.')) return false;
   }
@@ -52,9 +50,8 @@ static bool projection_is_simple(const bson_t *spec) {
 // The paths of a projection that only lists some; else NULL.
 static const bson_t *listed_paths(struct arena *a, const struct find *f) {
   bson_t *paths = arena_bson(a);
-  bson_iter_t it;
   if (!doc_has(f->projection_spec, "_id")) BSON_APPEND_INT32(paths, "_id", 1);
-  for (bson_iter_init(&it, f->projection_spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(f->projection_spec); bson_iter_next(&it);) {
     if (bson_count_keys(paths) > KEY_MAX_FIELDS) return NULL;
     if (value_truthy(bson_iter_value(&it))) BSON_APPEND_INT32(paths, bson_iter_key(&it), 1);
   }
@@ -104,9 +101,7 @@ static const bson_t *take_sort_keys(struct arena *a, const bson_t *spec, const c
   bson_t *rest = arena_bson(a);
   const char **names = arena_alloc(a, (bson_count_keys(spec) + 1) * sizeof *names);
   size_t n = 0;
-  bson_iter_t it;
-  bson_iter_init(&it, spec);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     if (is_sort_key(&it))
       names[n++] = arena_strdup(a, bson_iter_key(&it));
     else
@@ -210,9 +205,7 @@ static const bson_t *with_sort_keys(const struct find *f, const bson_t *original
     sort_key_values(f->reading.query.sort, original, key);
   else if (near_distance(match_near(f->reading.query.match), f->scratch, original, &distance, NULL))
     BSON_APPEND_DOUBLE(key, "0", distance);
-  bson_iter_t it;
-  bson_iter_init(&it, shaped);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(shaped); bson_iter_next(&it);) {
     if (gets_sort_key(f, bson_iter_key(&it)))
       BSON_APPEND_ARRAY(out, bson_iter_key(&it), key);
     else

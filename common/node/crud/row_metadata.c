@@ -58,8 +58,7 @@ static bool wildcard_values(const struct plan *p, const struct index_form *f, st
 
 // Returns false for a text or geospatial index, whose keys are not values of the document.
 static bool field_values(const bson_t *pattern, const bson_t *doc, bson_t *out) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     bson_value_t v;
     if (!path_get(doc, bson_iter_key(&it), &v)) v = value_null();
     if (BSON_ITER_HOLDS_UTF8(&it)) {

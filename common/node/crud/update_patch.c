@@ -20,9 +20,8 @@ static void append_top_field(struct arena *a, const bson_t *doc, const char *pat
 static const bson_t *excerpt_of(struct arena *a, const struct collection *c, const bson_t *after,
                                 const bson_t *outline) {
   bson_t *excerpt = arena_bson(a);
-  bson_iter_t it;
   append_top_field(a, after, "_id", excerpt);
-  for (bool more = bson_iter_init(&it, c->shard_key); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(c->shard_key); bson_iter_next(&it);)
     append_top_field(a, after, bson_iter_key(&it), excerpt);
   outline_excerpt(outline, after, excerpt);
   return excerpt;

@@ -162,8 +162,7 @@ static struct key key_in(const bson_t *doc, const char *field) {
 static struct key_ranges *spans_of(struct arena *a, const bson_t *list) {
   struct key_ranges *r = arena_zalloc(a, sizeof *r + (bson_count_keys(list) + 1) * sizeof *r->ranges);
   bson_t range;
-  bson_iter_t it;
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     iter_doc(&range, &it);
     if (!doc_has(&range, "done")) r->ranges[r->n++] = (struct span){key_in(&range, "min"), key_in(&range, "max")};
   }

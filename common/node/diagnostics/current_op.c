@@ -71,9 +71,8 @@ void current_ops(struct node *n, const struct current_ops_wanted *w, bson_t *arr
   }
   // MongoDB's backup procedure takes a cluster for locked only if every row has the field fsyncLock.
   bson_t rows = BSON_INITIALIZER, row, marked;
-  bson_iter_t it;
   append_rows(n, w, &rows);
-  for (bool more = bson_iter_init(&it, &rows); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&rows); bson_iter_next(&it);) {
     iter_doc(&row, &it);
     BSON_APPEND_DOCUMENT_BEGIN(array, bson_iter_key(&it), &marked);
     bson_concat(&marked, &row);

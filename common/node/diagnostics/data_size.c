@@ -14,7 +14,6 @@ struct range {
 };
 
 static bool read_range(struct arena *a, const bson_t *body, struct range *x, struct error *err) {
-  bson_iter_t it;
   if (!optional_doc(a, body, "keyPattern", false, &x->pattern, err) ||
       !optional_doc(a, body, "min", false, &x->min, err) || !optional_doc(a, body, "max", false, &x->max, err))
     return false;
@@ -23,7 +22,7 @@ static bool read_range(struct arena *a, const bson_t *body, struct range *x, str
   if (!x->min != !x->max) return error_set(err, ERR_BadValue, "min and max must be given together");
   if (!x->min || (x->pattern && !bson_empty(x->pattern))) return true;
   bson_t *ascending = arena_bson(a);
-  for (bson_iter_init(&it, x->min); bson_iter_next(&it);) BSON_APPEND_INT32(ascending, bson_iter_key(&it), 1);
+  for (bson_iter_t it = doc_iter(x->min); bson_iter_next(&it);) BSON_APPEND_INT32(ascending, bson_iter_key(&it), 1);
   x->pattern = ascending;
   return true;
 }
@@ -33,8 +32,7 @@ static const struct index *index_for(struct arena *a, const struct collection *c
   for (size_t i = 0; i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
     bson_t *prefix = arena_bson(a);
-    bson_iter_t it;
-    bson_iter_init(&it, x->key);
+    bson_iter_t it = doc_iter(x->key);
     for (uint32_t n = bson_count_keys(pattern); n > 0 && bson_iter_next(&it); n--) doc_append_iter(prefix, NULL, &it);
     if (x->ready && !x->sparse && !x->partial_filter && !x->form->collation && !doc_bool(x->spec, "hidden", false) &&
         shard_key_equal_patterns(prefix, pattern))
@@ -46,10 +44,9 @@ static const struct index *index_for(struct arena *a, const struct collection *c
 // The first key of the index that begins with the bound.
 static const bson_t *first_key(struct arena *a, const struct index *x, const bson_t *bound) {
   bson_t *key = arena_bson(a);
-  bson_iter_t it;
   uint32_t given = bson_count_keys(bound), at = 0;
   bson_concat(key, bound);
-  for (bson_iter_init(&it, x->key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(x->key); bson_iter_next(&it);) {
     bool descends = iter_is_number(&it) && iter_i64(&it) < 0;
     if (at++ >= given)
       doc_append_value(key, bson_iter_key(&it),

@@ -82,10 +82,7 @@ static int by_name(const void *a, const void *b) {
 
 static bool choose(struct hashed *h, struct error *err) {
   struct node *n = request_node(h->r);
-  bson_t wanted;
-  bson_iter_t it;
-  for (bool more = doc_doc(h->r->body, "collections", &wanted) && bson_iter_init(&it, &wanted);
-       more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(h->r->body, "collections"); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) return error_set(err, ERR_BadValue, "collections entries have to be strings");
     (void)map_puts(h->wanted, bson_iter_utf8(&it, NULL), h);
     if (!op_yield_if_due(h->r->op, err)) return false;

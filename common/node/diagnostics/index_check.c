@@ -135,8 +135,7 @@ static const bson_t *describe_key(struct arena *a, const struct index *i, struct
     BSON_APPEND_BINARY(out, "encoded", BSON_SUBTYPE_BINARY, key.data, (uint32_t)BSON_MIN(key.len, SHOWN_VALUE_BYTES));
     return out;
   }
-  bson_iter_t it;
-  bson_iter_init(&it, i->key);
+  bson_iter_t it = doc_iter(i->key);
   for (size_t n = 0; key.len && n < KEY_MAX_FIELDS && bson_iter_next(&it); n++) {
     bool descending = iter_is_number(&it) && iter_i64(&it) < 0;
     struct key field = {key.data, key_field_length(key, descending)};

@@ -19,10 +19,9 @@ struct search {
 
 static bool read_ids(const struct request *r, struct search *s, struct error *err) {
   bson_t ids;
-  bson_iter_t it;
   if (!doc_doc(r->body, "ids", &ids) || bson_count_keys(&ids) > MAX_IDS)
     return error_set(err, ERR_BadValue, "ids must be an array of at most %d integers", MAX_IDS);
-  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
     int64_t id;
     if (!value_is_integral(bson_iter_value(&it), &id))
       return error_set(err, ERR_BadValue, "ids must contain only integers");

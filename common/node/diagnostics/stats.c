@@ -146,8 +146,7 @@ static void append_file_system(const struct node *n, int64_t scale, bson_t *repl
 static bool append_free_storage(struct request *r, const bson_t *namespaces, double scale, bson_t *reply,
                                 struct error *err) {
   int64_t bytes = 0;
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, namespaces); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(namespaces); bson_iter_next(&it);) {
     struct collection *c = store_collection(request_node(r)->store, bson_iter_utf8(&it, NULL));
     if (c && !maintenance_add_unused_bytes(r->op, collection_hold(r->op->arena, c), &bytes, err)) return false;
   }

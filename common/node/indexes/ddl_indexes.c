@@ -204,9 +204,7 @@ struct wanted {
 static bool normalise_all(struct ddl *d, const struct collection *c, const bson_t *specs, struct wanted *out,
                           struct error *err) {
   struct arena *a = d->op->arena;
-  bson_iter_t it;
-  bson_iter_init(&it, specs);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
     if (out->n_specs == MAX_INDEXES) return error_set(err, ERR_CannotCreateIndex, "too many indexes in one command");
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       return error_set(err, ERR_TypeMismatch, "The elements of the 'indexes' array must be objects");
@@ -409,14 +407,13 @@ static bool choose_drops(struct drops *d, const bson_value_t *which, struct erro
   }
   if (which->value_type != BSON_TYPE_ARRAY) return drop_one(d, which, err) && keeps_needed(d, err);
   const bson_t *list = value_child(d->arena, which);
-  bson_iter_t it;
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) continue;
     return error_set(err, ERR_TypeMismatch,
                      "BSON field 'dropIndexes.index.%s' is the wrong type '%s', expected type 'string'",
                      bson_iter_key(&it), type_name(bson_iter_type(&it)));
   }
-  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     if (is_star(bson_iter_value(&it)) && bson_count_keys(list) == 1) {
       drop_all(d);
     } else if (!drop_one(d, bson_iter_value(&it), err)) {

@@ -296,8 +296,7 @@ bool index_build_wait(struct operation *op, struct index_build *b, struct error 
 }
 
 bool index_builds_follow(struct operation *op, struct node *n, const bson_t *builds, struct error *err) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, builds); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(builds); bson_iter_next(&it);) {
     struct index_build wanted = {.node = n, .key.id = (uint32_t)strtoul(bson_iter_key(&it), NULL, 10)};
     const struct index *i;
     (void)doc_uuid(builds, bson_iter_key(&it), wanted.key.uuid);

@@ -25,9 +25,7 @@ static bool listed(const char *const *list, const char *word) {
 
 const char *index_name_of(struct arena *a, const bson_t *key) {
   const char *name = "";
-  bson_iter_t it;
-  bson_iter_init(&it, key);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     const char *before = name[0] ? arena_printf(a, "%s_", name) : "";
     if (BSON_ITER_HOLDS_UTF8(&it)) {
       name = arena_printf(a, "%s%s_%s", before, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
@@ -65,12 +63,10 @@ static bool check_word(const char *word, struct error *err) {
 }
 
 static bool check_key(const bson_t *key, bool *hashed, struct error *err) {
-  bson_iter_t it;
   const char *plugin = NULL;
   uint32_t fields = 0;
   *hashed = false;
-  bson_iter_init(&it, key);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (++fields > MAX_KEY_FIELDS) return error_set(err, 13103, "too many compound keys");
     bool all_texts =
         BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), "text") && !strcmp(bson_iter_key(&it), "$**");
@@ -146,8 +142,7 @@ static const struct index_option *find_index_option(const char *name) {
 
 const bson_t *index_spec_known_options(struct arena *a, const bson_t *spec) {
   bson_t *known = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     if (find_index_option(bson_iter_key(&it))) doc_append_iter(known, NULL, &it);
   }
   return known;

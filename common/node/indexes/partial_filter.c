@@ -23,8 +23,7 @@ static void add_name(struct buf *to, const char *name) {
 static void add_clauses(struct arena *a, const struct collation *collation, const bson_iter_t *list, struct buf *to) {
   struct key *clauses = NULL;
   size_t n = 0, cap = 0;
-  bson_iter_t it;
-  for (bool more = bson_iter_recurse(list, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(list); bson_iter_next(&it);) {
     clauses = arena_grow(a, clauses, n, &cap, sizeof *clauses);
     clauses[n++] = meaning_of(a, collation, iter_child(a, &it));
   }
@@ -38,9 +37,8 @@ static void add_clauses(struct arena *a, const struct collation *collation, cons
 
 // The values are sorted, but they can repeat.
 static void add_values(const struct collation *collation, const bson_iter_t *list, struct buf *to) {
-  bson_iter_t it;
   bson_value_t previous = {0};
-  for (bool more = bson_iter_recurse(list, &it); more && bson_iter_next(&it); previous = *bson_iter_value(&it)) {
+  for (bson_iter_t it = iter_children(list); bson_iter_next(&it); previous = *bson_iter_value(&it)) {
     if (!previous.value_type || value_compare_by(collation, &previous, bson_iter_value(&it)) != 0)
       key_append_by(collation, to, bson_iter_value(&it), false);
   }
@@ -59,8 +57,7 @@ static void add_condition(const struct collation *collation, const bson_iter_t *
 
 static struct key meaning_of(struct arena *a, const struct collation *collation, const bson_t *filter) {
   struct buf meaning __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_ARRAY(&it))
       add_clauses(a, collation, &it, &meaning);
     else

@@ -113,8 +113,7 @@ static struct key_range dates_until(struct arena *a, const struct index *i, int6
 // The statement for one document: it must still be there and still have expired. (An _id stays as it is.)
 static void add_delete(struct bson_array *deletes, const struct index *i, const bson_value_t *id, int64_t until) {
   bson_t statement, q, condition;
-  bson_iter_t field;
-  bson_iter_init(&field, i->key);
+  bson_iter_t field = doc_iter(i->key);
   bson_iter_next(&field);
   bson_array_begin_doc(deletes, &statement);
   BSON_APPEND_DOCUMENT_BEGIN(&statement, "q", &q);

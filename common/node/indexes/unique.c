@@ -86,19 +86,17 @@ static void try_value(struct value_search *s, const bson_value_t *v) {
 // An index also has the keys of the elements of an array that its path selects by position.
 static void try_reached(void *search, const bson_value_t *v) {
   bson_t array;
-  bson_iter_t it;
   try_value(search, v);
   if (v->value_type != BSON_TYPE_ARRAY) return;
   doc_view(&array, v->value.v_doc.data, v->value.v_doc.data_len);
-  for (bson_iter_init(&it, &array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
 }
 
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                          struct key key, bson_t *out) {
   struct value_search s = {.collation = c, .rest = key};
   bson_value_t null = value_null();
-  bson_iter_t field;
-  for (bson_iter_init(&field, pattern); bson_iter_next(&field);) {
+  for (bson_iter_t field = doc_iter(pattern); bson_iter_next(&field);) {
     s.descending = iter_is_number(&field) && iter_i64(&field) < 0;
     s.found_len = 0;
     try_value(&s, &null);
@@ -122,10 +120,9 @@ static void add_sort_key(struct arena *a, const struct collation *c, const char 
 
 static const bson_t *collated_values(struct arena *a, const struct index *i, const bson_t *values, bson_t *extra) {
   bson_t *shown = arena_bson(a), *hex = arena_bson(a), flags;
-  bson_iter_t it;
   uint32_t n = 0;
   BSON_APPEND_ARRAY_BEGIN(extra, "hexEncoded", &flags);
-  for (bson_iter_init(&it, values); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     char buffer[16];
     const char *name;
     bson_uint32_to_string(n++, &name, buffer, sizeof buffer);
@@ -149,9 +146,7 @@ bool duplicate_error(struct error *err, struct arena *a, const char *ns, const s
   bson_t *values = arena_bson(a), *extra = arena_bson(a);
   if (!index_values_of_key(a, c, i->key, doc, key, values)) {
     bson_reinit(values);
-    bson_iter_t field;
-    bson_iter_init(&field, i->key);
-    while (bson_iter_next(&field)) {
+    for (bson_iter_t field = doc_iter(i->key); bson_iter_next(&field);) {
       bson_value_t v;
       if (!path_get(doc, bson_iter_key(&field), &v)) v = value_null();
       doc_append_value(values, bson_iter_key(&field), &v);

@@ -65,9 +65,7 @@ static bool implies_condition(struct arena *a, const struct match *m, const stru
 
 static bool filter_implies(struct arena *a, const struct match *m, const struct collation *c,
                            const bson_t *partial_filter) {
-  bson_iter_t it;
-  bson_iter_init(&it, partial_filter);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(partial_filter); bson_iter_next(&it);) {
     if (bson_iter_key(&it)[0] == '$') return false;
     bson_t *condition = arena_bson(a);
     doc_append_iter(condition, NULL, &it);
@@ -92,8 +90,7 @@ static bool bound(struct arena *a, const struct match *m, const struct index *in
 // Bounds of the field's values say so, also for a hashed index, whose own bounds are of hashes.
 static bool first_field_excludes_missing(struct arena *a, const struct match *m, const struct index *index,
                                          const struct plan *p) {
-  bson_iter_t first;
-  bson_iter_init(&first, index->key);
+  bson_iter_t first = doc_iter(index->key);
   if (!bson_iter_next(&first)) return false;
   bson_t *pattern = arena_bson(a);
   BSON_APPEND_INT32(pattern, bson_iter_key(&first), 1);
@@ -109,8 +106,7 @@ static bool first_field_excludes_missing(struct arena *a, const struct match *m,
 // Whether the filter says something of a field that the index has as places or words (of `path` alone, if it is given):
 // others find nothing in it, for documents without them are left out.
 static bool bounds_special(const struct index *index, const struct index_bounds *b, const char *path) {
-  bson_iter_t it;
-  bson_iter_init(&it, index->key);
+  bson_iter_t it = doc_iter(index->key);
   for (size_t i = 0; i < b->n_fields && bson_iter_next(&it); i++) {
     struct interval_set set = {b->fields[i].intervals, b->fields[i].n};
     if (BSON_ITER_HOLDS_UTF8(&it) && !intervals_is_all(&set) && (!path || !strcmp(path, b->fields[i].path)))

@@ -41,9 +41,7 @@ struct explaining {
 
 // The shape of a document: its values replaced, so that the same kind of query always has the same hash.
 static void append_shape(struct arena *a, const bson_t *doc, bson_t *out) {
-  bson_iter_t it;
-  bson_iter_init(&it, doc);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool nested = BSON_ITER_HOLDS_DOCUMENT(&it) || BSON_ITER_HOLDS_ARRAY(&it);
     if (!nested) {
@@ -207,8 +205,7 @@ static bool only_statement(struct explaining *x, const char *field, const bson_t
   if (!list || bson_count_keys(list) != 1) {
     return error_set(err, ERR_InvalidLength, "explained write batches must be of size 1");
   }
-  bson_iter_t it;
-  bson_iter_init(&it, list);
+  bson_iter_t it = doc_iter(list);
   bson_iter_next(&it);
   *out = iter_child(x->arena, &it);
   return true;
@@ -325,7 +322,6 @@ static void append_query_part(struct explaining *x, bson_t *out) {
 // What the plan does not answer follows as the pipeline's own stages.
 static void append_stages(struct explaining *x, const bson_t *rest) {
   bson_t stages, one, cursor;
-  bson_iter_t it;
   uint32_t n = 1;
   BSON_APPEND_ARRAY_BEGIN(x->reply, "stages", &stages);
   BSON_APPEND_DOCUMENT_BEGIN(&stages, "0", &one);
@@ -335,8 +331,7 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
   if (x->execute) BSON_APPEND_INT64(&one, "nReturned", x->tree.returned);
   if (x->execute) BSON_APPEND_INT64(&one, "executionTimeMillisEstimate", x->millis);
   bson_append_document_end(&stages, &one);
-  bson_iter_init(&it, rest);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(rest); bson_iter_next(&it);) {
     char text[16];
     const char *key;
     bson_uint32_to_string(n++, &key, text, sizeof text);

@@ -114,9 +114,7 @@ static bool exact_field(const struct plan *p, const char *path) {
 }
 
 static void keep_residual(struct arena *a, const struct plan *p, const bson_t *part, bson_t *kept, uint32_t *n) {
-  bson_iter_t it;
-  bson_iter_init(&it, part);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(part); bson_iter_next(&it);) {
     if (exact_field(p, bson_iter_key(&it))) continue;
     char text[16];
     const char *key;
@@ -142,11 +140,11 @@ static const bson_t *plan_residual(struct arena *a, const struct query *q, const
   if (branches_say_all(q, p)) return out;
   if (!p->index_name) return all;
   if (p->covers_filter || p->keys.filter.whole) return out;
-  bson_iter_t it, part;
+  bson_iter_t it;
   uint32_t n = 0;
   if (bson_iter_init_find(&it, all, "$and") && BSON_ITER_HOLDS_ARRAY(&it)) {
-    bson_iter_recurse(&it, &part);
-    while (bson_iter_next(&part)) keep_residual(a, p, iter_child(a, &part), kept, &n);
+    for (bson_iter_t part = iter_children(&it); bson_iter_next(&part);)
+      keep_residual(a, p, iter_child(a, &part), kept, &n);
   } else {
     keep_residual(a, p, all, kept, &n);
   }

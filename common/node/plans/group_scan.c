@@ -27,8 +27,7 @@ static bool is_within(const char *path, const char *field, bool or_equal) {
 // Returns a bit for each name of `paths` whose value is determined by that of the index field.
 static uint32_t determined_by(const bson_t *paths, const char *field, bool or_equal) {
   uint32_t bits = 0, bit = 1;
-  bson_iter_t it;
-  for (bson_iter_init(&it, paths); bson_iter_next(&it); bit <<= 1) {
+  for (bson_iter_t it = doc_iter(paths); bson_iter_next(&it); bit <<= 1) {
     if (is_within(bson_iter_key(&it), field, or_equal)) bits |= bit;
   }
   return bits;
@@ -38,7 +37,7 @@ static bool fit_index(const struct index *index, const struct query *q, const st
                       struct group_scan *out) {
   uint32_t n_paths = bson_count_keys(g->paths), undetermined = (1u << n_paths) - 1, constant = 0, bit = 1, fields = 0;
   int sign = 0;
-  bson_iter_t key, order;
+  bson_iter_t key;
   for (bson_iter_init(&key, index->key); undetermined; fields++) {
     if (!bson_iter_next(&key) || !BSON_ITER_HOLDS_NUMBER(&key)) return false;
     out->distinct = bson_iter_key(&key);
@@ -48,7 +47,7 @@ static bool fit_index(const struct index *index, const struct query *q, const st
     undetermined &= ~determined;
     constant |= determined_by(g->order, out->distinct, true);
   }
-  for (bson_iter_init(&order, g->order); bson_iter_next(&order); bit <<= 1) {
+  for (bson_iter_t order = doc_iter(g->order); bson_iter_next(&order); bit <<= 1) {
     if (constant & bit) continue;
     if (!bson_iter_next(&key) || !BSON_ITER_HOLDS_NUMBER(&key) ||
         strcmp(bson_iter_key(&key), bson_iter_key(&order)) != 0)

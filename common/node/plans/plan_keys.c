@@ -31,8 +31,7 @@ static uint32_t fields_of_values(const struct plan *p) {
 
 // Adds the fields that `paths` has for its names. false: one is not among `known`.
 static bool add_fields(const struct plan *p, const bson_t *paths, uint32_t known, uint32_t *to) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, paths); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(paths); bson_iter_next(&it);) {
     size_t field = plan_field(p, bson_iter_key(&it));
     if (field == p->bounds.n_fields || !(known >> field & 1)) return false;
     *to |= 1u << field;
@@ -49,9 +48,8 @@ static void use_for_filter(struct arena *a, const struct query *q, uint32_t know
 // Returns true if a field that precedes `field` in the sort follows it in the key. An index can still give that sort if
 // the filter fixes one of the two. A group scan (group_scan.h) needs a document for each value of the preceding fields.
 static bool reorders_sort(const struct query *q, const struct plan *p, size_t field) {
-  bson_iter_t it;
   bool has_later_field = false;
-  for (bson_iter_init(&it, q->sort_spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(q->sort_spec); bson_iter_next(&it);) {
     size_t at = plan_field(p, bson_iter_key(&it));
     if (at == field) return has_later_field;
     has_later_field |= at > field;

@@ -20,10 +20,9 @@ static bool is_ordered(const struct plan *p, size_t field) {
 // The sort's fields are the index's, in order and all in the same or all in the opposite direction; index fields that
 // are fixed to one value may be skipped.
 bool plan_gives_sort(const struct plan *p, size_t split, const bson_t *sort, bool *backward) {
-  bson_iter_t want;
   int direction = 0; // of the index against the sort: 1 same, -1 opposite, 0 not known yet
   size_t next = 0;
-  for (bson_iter_init(&want, sort); bson_iter_next(&want);) {
+  for (bson_iter_t want = doc_iter(sort); bson_iter_next(&want);) {
     size_t field = plan_field(p, bson_iter_key(&want));
     if (!iter_is_number(&want) || field == p->bounds.n_fields || !is_ordered(p, field)) return false;
     if (is_fixed(p, split, field)) continue;
@@ -57,10 +56,9 @@ void plan_split(struct arena *a, struct plan *p, size_t split) {
 
 void plan_sort_key(const struct plan *p, const bson_t *sort, struct key key, struct buf *out) {
   struct key fields[KEY_MAX_FIELDS];
-  bson_iter_t it;
   plan_key_fields(p, key, fields);
   buf_clear(out);
-  for (bson_iter_init(&it, sort); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(sort); bson_iter_next(&it);) {
     size_t f = plan_field(p, bson_iter_key(&it));
     uint8_t flip = (iter_i64(&it) < 0) != (p->bounds.fields[f].direction < 0) ? 0xFF : 0;
     for (size_t i = 0; i < fields[f].len; i++) buf_add_byte(out, fields[f].data[i] ^ flip);

@@ -34,8 +34,7 @@ static const struct field_subset *fields_of_large_documents(const struct run_con
   }
   if (bytes <= count * tunables.read_heads_from_bytes) return NULL;
   struct dependencies d = {.arena = x->arena};
-  bson_iter_t it;
-  for (bson_iter_init(&it, q->filter); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(q->filter); bson_iter_next(&it);)
     depend_on_condition(&d, bson_iter_key(&it), bson_iter_value(&it));
   depend_on_sort(&d, q->needs);
   if (q->sort) depend_on_sort(&d, q->sort_spec);

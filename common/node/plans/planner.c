@@ -89,9 +89,8 @@ static int promise_of(const struct planning *g, const struct index *index) {
   const struct match *m = g->query->match;
   bool named = !index->form->plain || index->partial_filter, leads = true;
   int promise = 1 + !index->partial_filter + !index->sparse;
-  bson_iter_t it;
   if (!index->ready || index->hidden) return 0;
-  for (bson_iter_init(&it, index->key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(index->key); bson_iter_next(&it);) {
     bool bounded = !match_planning_is_late(m) && match_may_bound(m, bson_iter_key(&it));
     named |= bounded;
     leads &= bounded;
@@ -180,10 +179,8 @@ static void plan_use(struct arena *a, const struct candidate *from, struct plan 
 }
 
 static bool fits_index(const bson_t *end, const bson_t *key) {
-  bson_iter_t x, y;
-  bson_iter_init(&x, end);
-  bson_iter_init(&y, key);
-  while (bson_iter_next(&y))
+  bson_iter_t x = doc_iter(end);
+  for (bson_iter_t y = doc_iter(key); bson_iter_next(&y);)
     if (!bson_iter_next(&x) || strcmp(bson_iter_key(&x), bson_iter_key(&y)) != 0) return false;
   return !bson_iter_next(&x);
 }

@@ -68,9 +68,8 @@ bool query_parse_hint(struct arena *a, const bson_t *command, struct query *out,
 }
 
 static bool same_fields(const bson_t *a, const bson_t *b) {
-  bson_iter_t x, y;
-  bson_iter_init(&x, a);
-  bson_iter_init(&y, b);
+  bson_iter_t x = doc_iter(a);
+  bson_iter_t y = doc_iter(b);
   while (bson_iter_next(&x))
     if (!bson_iter_next(&y) || strcmp(bson_iter_key(&x), bson_iter_key(&y)) != 0) return false;
   return !bson_iter_next(&y);

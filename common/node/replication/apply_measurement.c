@@ -57,14 +57,13 @@ struct candidates { // measurements that can differ only in the meta field
 // Finds the measurements with the _id and the time of `key`, and with `hash` unless that is NULL.
 static bool find(const struct replay *x, const bson_t *key, const int64_t *hash, struct candidates *out) {
   bson_t *command = begin_command(x, "find"), *reply, cursor, batch, doc;
-  bson_iter_t it;
   BCON_APPEND(command, "filter", BCON_DOCUMENT(filter_of(x, key)), "batchSize", BCON_INT32(MOST_CANDIDATES + 1),
               "singleBatch", BCON_BOOL(true), "readConcern", "{", "level", "local", "}");
   *out = (struct candidates){0};
   if (!x->run(x->r, x->o->db, command, &reply, x->err)) return false;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
   out->docs = arena_alloc(x->arena, bson_count_keys(&batch) * sizeof(const bson_t *));
-  for (bson_iter_init(&it, &batch); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (!hash || time_series_hash(&x->series, &doc) == *hash) out->docs[out->n++] = doc_copy(x->arena, &doc);
   }
@@ -107,8 +106,7 @@ static bool delete_one(const struct replay *x, const bson_t *doc, bool *missed) 
 // Returns the measurement with the fields of `meta` in place of its meta field.
 static const bson_t *replace_meta(const struct replay *x, const bson_t *doc, const bson_t *meta) {
   bson_t *out = arena_bson(x->arena);
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (!x->series.meta_field || strcmp(bson_iter_key(&it), x->series.meta_field) != 0) doc_append_iter(out, NULL, &it);
   }
   bson_concat(out, meta);

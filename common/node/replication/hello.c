@@ -19,12 +19,11 @@ enum { MAX_WIRE_VERSION = 25, SESSION_TIMEOUT_MINUTES = 30, CONFIG_SERVER_MODE =
 
 // The compressors that both sides have, in the client's order; the first one is used for replies.
 static void negotiate_compression(struct request *r, bson_t *reply) {
-  bson_iter_t it, name;
+  bson_iter_t it;
   if (!doc_get(r->body, "compression", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) return;
   bson_t *common = arena_bson(r->op->arena);
   uint32_t n = 0;
-  bson_iter_recurse(&it, &name);
-  while (bson_iter_next(&name)) {
+  for (bson_iter_t name = iter_children(&it); bson_iter_next(&name);) {
     if (!BSON_ITER_HOLDS_UTF8(&name)) continue;
     enum compressor c = compressor_by_name(bson_iter_utf8(&name, NULL));
     if (c == COMPRESSOR_NONE) continue;

@@ -70,11 +70,8 @@ static const bson_t *initial_config(struct arena *a, const struct initiation *i)
 // --- asking ---
 
 static const char *hosts_text(struct arena *a, const bson_t *doc) {
-  bson_t list;
-  bson_iter_t it;
   const char *text = "";
-  if (!doc_doc(doc, "initiate", &list) || !bson_iter_init(&it, &list)) return text;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(doc, "initiate"); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) text = arena_printf(a, "%s%s%s", text, *text ? "," : "", bson_iter_utf8(&it, NULL));
   }
   return text;

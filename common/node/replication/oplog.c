@@ -151,9 +151,8 @@ static void add_create(struct conversion *x, const struct change *change) {
 static void add_indexes(struct conversion *x, const struct change *change, const char *command, const char *ns,
                         const bson_t *description) {
   bool drops = change->event == CHANGE_EVENT_DROP_INDEXES;
-  bson_t list, spec, o;
-  bson_iter_t it;
-  for (bool more = doc_doc(description, "indexes", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+  bson_t spec, o;
+  for (bson_iter_t it = doc_children(description, "indexes"); bson_iter_next(&it);) {
     bson_t *doc = begin_command(x, change, ns, command, name_in(ns), &o);
     iter_doc(&spec, &it);
     if (drops)
@@ -168,11 +167,10 @@ static void add_indexes(struct conversion *x, const struct change *change, const
 static void add_coll_mod(struct conversion *x, const struct change *change, const char *ns, const bson_t *description,
                          const bson_t *before) {
   bson_t o, *doc = begin_command(x, change, ns, "collMod", name_in(ns), &o);
-  bson_iter_t it;
   bson_concat(&o, description);
   bson_append_document_end(doc, &o);
   BSON_APPEND_DOCUMENT_BEGIN(doc, "o2", &o);
-  for (bson_iter_init(&it, before); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(before); bson_iter_next(&it);)
     doc_append_iter(&o, arena_printf(x->arena, "%s_old", bson_iter_key(&it)), &it);
   bson_append_document_end(doc, &o);
 }

@@ -221,7 +221,7 @@ bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool 
 }
 
 bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size, struct error *err) {
-  bson_iter_t it, size;
+  bson_iter_t it;
   *batch_size = CURSOR_FIRST_BATCH;
   if (!doc_get(command, "cursor", &it) || BSON_ITER_HOLDS_NULL(&it)) {
     if (!required) return true;
@@ -230,7 +230,7 @@ bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size
   }
   if (!BSON_ITER_HOLDS_DOCUMENT(&it))
     return error_set(err, ERR_TypeMismatch, "cursor field must be missing or an object");
-  bson_iter_recurse(&it, &size);
+  bson_iter_t size = iter_children(&it);
   if (!bson_iter_find(&size, "batchSize")) return true;
   if (!iter_is_number(&size)) return error_set(err, ERR_TypeMismatch, "cursor.batchSize must be a number");
   *batch_size = iter_i64(&size);
@@ -390,10 +390,9 @@ static bool renew_one(void *ctx, const void *key, size_t len, void *value) {
 void cursors_renew(const struct request *r, bson_t *reply) {
   struct renewal x = {.node = request_node(r), .owner = owner_of(r), .now_ms = clock_mono_ms()};
   bson_t ids;
-  bson_iter_t it;
   if (!x.owner || !doc_doc(r->body, HELD_CURSORS_FIELD, &ids)) return;
   x.held = map_new();
-  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
     int64_t id = iter_i64(&it);
     (void)map_put(x.held, &id, sizeof id, &x);
   }
@@ -433,14 +432,13 @@ void cursor_end_if_abandoned(struct node *n, const struct connection *conn, cons
 
 bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
-  bson_iter_t it, id;
+  bson_iter_t it;
   if (!doc_get(r->body, "cursors", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) {
     return error_set(err, ERR_BadValue, "Field 'cursors' must be an array of cursor ids");
   }
   bson_t *killed = arena_bson(r->op->arena), *missing = arena_bson(r->op->arena), *none = arena_bson(r->op->arena);
   uint32_t n_killed = 0, n_missing = 0;
-  bson_iter_recurse(&it, &id);
-  while (bson_iter_next(&id)) {
+  for (bson_iter_t id = iter_children(&it); bson_iter_next(&id);) {
     int64_t value = iter_i64(&id);
     struct cursor *c = map_get(n->cursors->by_id, &value, sizeof value);
     char text[16];

@@ -53,12 +53,11 @@ bool session_moved_away(const struct request *r, const struct access *x, struct 
 
 void session_statement_ids(struct arena *a, const bson_t *command, struct statement_ids *out) {
   *out = (struct statement_ids){.first = (int32_t)doc_i64(command, "stmtId", 0)};
-  bson_iter_t it, id;
+  bson_iter_t it;
   if (!doc_get(command, "stmtIds", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) return;
   const bson_t *array = iter_child(a, &it);
   int32_t *list = arena_alloc(a, (bson_count_keys(array) + 1) * sizeof *list);
-  bson_iter_init(&id, array);
-  while (bson_iter_next(&id)) list[out->n_given++] = (int32_t)iter_i64(&id);
+  for (bson_iter_t id = doc_iter(array); bson_iter_next(&id);) list[out->n_given++] = (int32_t)iter_i64(&id);
   out->given = list;
 }
 

@@ -113,14 +113,12 @@ bool change_stream_explain(struct request *r, const char *ns, const bson_t *stag
   struct change_stream *s = arena_zalloc(a, sizeof *s);
   bson_t *cursor = arena_bson(a);
   struct bson_array list = {.bson = arena_bson(a)};
-  bson_iter_t it;
   BCON_APPEND(cursor, "queryPlanner", "{", "namespace", "local.oplog.rs", "winningPlan", "{", "stage", "COLLSCAN",
               "direction", "forward", "}", "rejectedPlans", "[", "]", "}");
   if (!set_up(s, stream_explained(r, r->body), a, ns, stages, err)) return false;
   if (execute && !append_execution(r->op, s, cursor, err)) return false;
   BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "$cursor", BCON_DOCUMENT(cursor), "}");
-  bson_iter_init(&it, stages);
-  while (bson_iter_next(&it)) bson_array_add_iter(&list, &it);
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) bson_array_add_iter(&list, &it);
   return BSON_APPEND_ARRAY(reply, "stages", list.bson);
 }
 

@@ -79,8 +79,7 @@ static bool look_up_to(struct operation *op, struct late_commits *l, uint64_t en
 }
 
 static bool is_watched(const struct stream_spec *spec, const struct prepared *p) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, p->namespaces); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(p->namespaces); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && stream_spec_watches(spec, bson_iter_utf8(&it, NULL))) return true;
   return false;
 }

@@ -166,9 +166,8 @@ static const bson_t *post_image(const struct reading *r, const struct change *c,
 // The document key omits the fields of the shard key that the document lacks, but a lookup needs them.
 static void append_absent_fields(const struct reading *r, const bson_t *identifier, bson_t *event) {
   bson_t key, *absent = arena_bson(r->x->arena);
-  bson_iter_t it;
   if (!r->names.keyed || !doc_doc(identifier, "documentKey", &key)) return;
-  for (bool more = bson_iter_init(&it, &r->names.shard_key); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(&r->names.shard_key); bson_iter_next(&it);)
     if (!doc_has(&key, bson_iter_key(&it))) BSON_APPEND_NULL(absent, bson_iter_key(&it));
   if (!bson_empty(absent)) BSON_APPEND_DOCUMENT(event, STREAM_ABSENT, absent);
 }

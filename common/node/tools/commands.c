@@ -47,11 +47,10 @@ bool member_testing_start(struct operation *op, struct node *n, struct error *er
 // The version follows the clock, so that it also increases if this member has missed a change.
 static void change_settings(struct request *r, struct member_testing *m, bson_t *changes) {
   struct node *n = request_node(r);
-  bson_iter_t it;
   if (m->may_be_outdated) member_exchange_settings(r->op, n);
   if (bson_empty(changes)) return;
   BSON_APPEND_INT64(changes, "version", BSON_MAX(m->tracker->settings.version + 1, clock_wall_ms()));
-  for (bson_iter_init(&it, m->settings); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(m->settings); bson_iter_next(&it);)
     if (!doc_has(changes, bson_iter_key(&it))) doc_append_iter(changes, NULL, &it);
   member_adopt_settings(m, changes);
   member_exchange_settings(r->op, n);

@@ -54,8 +54,7 @@ struct search {
 };
 
 static bool has_namespace(const struct prepared *p, const char *ns) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, p->namespaces); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(p->namespaces); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), ns)) return true;
   return false;
 }

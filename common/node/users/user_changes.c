@@ -11,12 +11,11 @@
 
 static bool wanted_mechanisms(const bson_t *command, bool wanted[SCRAM_HASHES], struct error *err) {
   bson_t list;
-  bson_iter_t it;
   enum scram_hash hash;
   bool given = doc_doc(command, "mechanisms", &list);
   memset(wanted, !given, SCRAM_HASHES);
   if (!given) return true;
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it) || !scram_by_name(bson_iter_utf8(&it, NULL), &hash))
       return error_set(err, ERR_BadValue, "mechanisms are SCRAM-SHA-256 and SCRAM-SHA-1");
     wanted[hash] = true;

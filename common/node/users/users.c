@@ -44,7 +44,6 @@ static const bson_t *describe_user(struct operation *op, struct node *n, struct 
   struct names roles = {.arena = a};
   bson_t *out = arena_bson(a), list;
   struct bson_array mechanisms = {.bson = arena_bson(a)};
-  bson_iter_t it;
   BSON_APPEND_UTF8(out, "_id", id);
   copy_field(stored, "userId", out);
   id_append(id, "user", out);
@@ -53,7 +52,7 @@ static const bson_t *describe_user(struct operation *op, struct node *n, struct 
   directory_roles_of(stored, &roles);
   names_append_roles(&roles, NULL, out, "roles");
   list_of(stored, "credentials", &list);
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);) bson_array_add_str(&mechanisms, bson_iter_key(&it));
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) bson_array_add_str(&mechanisms, bson_iter_key(&it));
   BSON_APPEND_ARRAY(out, "mechanisms", mechanisms.bson);
   if (!shown.privileges && !shown.restrictions) return out;
   struct inheritance all = directory_inherit(op, n, &roles);

@@ -55,8 +55,7 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
   struct variables vars = {.arena = a, .no_document = true, .now_ms = clock_wall_ms(), .budget = &budget};
   vars.folding = (struct budget){.left = LET_WORK, .look = leave_unfolded};
   bson_t *so_far = arena_bson(a), *none = arena_bson(a);
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, let); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(let); bson_iter_next(&it);) {
     struct expr_parser p = {.arena = a, .vars = &vars, .err = err};
     if (!check_let_name(&p, bson_iter_key(&it))) return false;
     vars.let = so_far;
@@ -77,9 +76,8 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
 
 void let_append_values(bson_t *body, const bson_t *values) {
   bson_t let, literal;
-  bson_iter_t it;
   bson_append_document_begin(body, "let", -1, &let);
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UNDEFINED(&it)) { // a missing value: see let_evaluate()
       bson_append_utf8(&let, bson_iter_key(&it), -1, "$$REMOVE", -1);
       continue;
@@ -371,10 +369,9 @@ static bool eval_array(const struct expression *e, struct evaluation *v, bson_va
 
 static struct expression *parse_array(struct expr_parser *p, const bson_value_t *spec) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
-  bson_iter_t it;
   e->eval = eval_array;
   e->args = arena_alloc(p->arena, array_length(spec) * sizeof(struct expression *));
-  for (value_iter(spec, &it); bson_iter_next(&it); e->n++) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); e->n++) {
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
     if (!e->args[e->n]) return NULL;
   }
@@ -383,12 +380,11 @@ static struct expression *parse_array(struct expr_parser *p, const bson_value_t 
 
 static struct expression *parse_object(struct expr_parser *p, const bson_value_t *spec) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
-  bson_iter_t it;
   size_t n = array_length(spec);
   e->eval = eval_object;
   e->args = arena_alloc(p->arena, n * sizeof(struct expression *));
   e->names = arena_alloc(p->arena, n * sizeof *e->names);
-  for (value_iter(spec, &it); bson_iter_next(&it); e->n++) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); e->n++) {
     const char *name = bson_iter_key(&it);
     if (!*name) {
       error_set(p->err, 15998, "FieldPath field names may not be empty strings.");
@@ -456,8 +452,7 @@ static bool parse_named(struct expr_parser *p, struct expression *e, const bson_
   for (const char *c = e->op->fields; *c; c++) n += *c == ' ';
   e->args = arena_zalloc(p->arena, n * sizeof(struct expression *));
   e->n = n;
-  bson_iter_t it;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it), *field = e->op->fields;
     size_t i = 0, len = strcspn(field, "* ");
     while (strlen(key) != len || strncmp(field, key, len) != 0) {
@@ -505,8 +500,7 @@ bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bso
     e->args[e->n++] = expr_parse(p, spec);
     return e->args[0] != NULL;
   }
-  bson_iter_t it;
-  for (value_iter(spec, &it); bson_iter_next(&it); e->n++) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); e->n++) {
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
     if (!e->args[e->n]) return false;
   }

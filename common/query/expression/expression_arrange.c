@@ -15,11 +15,10 @@ static const char *name_of(const bson_value_t *v) {
 static bool parse_zip(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   size_t inputs = 0, defaults = 0;
   bool longest = false;
-  bson_iter_t it;
   if (!value_is_doc(spec)) {
     return error_set(p->err, 34460, "$zip only supports an object as an argument, found %s", name_of(spec));
   }
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     const bson_value_t *v = bson_iter_value(&it);
     bool input = strcmp(key, "inputs") == 0;
@@ -145,13 +144,12 @@ static bool check_sort_by(struct expr_parser *p, const bson_value_t *by) {
 
 // sortBy is a number or a sort pattern, no expression.
 static bool parse_sort_array(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
-  bson_iter_t it;
   if (!value_is_doc(spec)) {
     return error_set(p->err, 2942500, "$sortArray requires an object as an argument, found: %s", name_of(spec));
   }
   e->n = 2;
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);
     if (strcmp(bson_iter_key(&it), "input") == 0) {
       e->args[0] = expr_parse(p, v);

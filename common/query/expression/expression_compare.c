@@ -125,8 +125,7 @@ static bool parse_cond(struct expr_parser *p, struct expression *e, const bson_v
   static const int missing[] = {17080, 17081, 17082};
   e->args = arena_zalloc(p->arena, 3 * sizeof(struct expression *));
   e->n = 3;
-  bson_iter_t it;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     size_t i = 0;
     while (i < 3 && strcmp(names[i], bson_iter_key(&it)) != 0) i++;
     if (i == 3) return error_set(p->err, 17083, "Unrecognized parameter to $cond: %s", bson_iter_key(&it));
@@ -179,8 +178,7 @@ static bool parse_branch(struct expr_parser *p, struct expression *e, size_t i, 
     return error_set(p->err, 40062, "$switch expected each branch to be an object, found: %s",
                      value_text(p->arena, branch));
   }
-  bson_iter_t it;
-  for (value_iter(branch, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(branch); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bool is_case = strcmp(key, "case") == 0;
     if (!is_case && strcmp(key, "then") != 0) {
@@ -195,27 +193,26 @@ static bool parse_branch(struct expr_parser *p, struct expression *e, size_t i, 
 }
 
 static bool parse_switch(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
-  bson_iter_t it, branch;
   if (!value_is_doc(spec)) return error_set(p->err, 40060, "$switch requires an object as an argument");
   size_t n = 0;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     if (strcmp(key, "default") == 0) continue;
     if (strcmp(key, "branches") != 0) return error_set(p->err, 40067, "$switch found an unknown argument: %s", key);
     if (!BSON_ITER_HOLDS_ARRAY(&it)) return error_set(p->err, 40061, "$switch expected an array for 'branches'");
-    for (value_iter(bson_iter_value(&it), &branch); bson_iter_next(&branch);) n++;
+    for (bson_iter_t branch = value_elements(bson_iter_value(&it)); bson_iter_next(&branch);) n++;
   }
   if (n == 0) return error_set(p->err, 40068, "$switch requires at least one branch.");
   e->n = 2 * n + 1;
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "default") == 0) {
       e->args[2 * n] = expr_parse(p, bson_iter_value(&it));
       if (!e->args[2 * n]) return false;
       continue;
     }
     size_t i = 0;
-    for (value_iter(bson_iter_value(&it), &branch); bson_iter_next(&branch); i += 2) {
+    for (bson_iter_t branch = value_elements(bson_iter_value(&it)); bson_iter_next(&branch); i += 2) {
       if (!parse_branch(p, e, i, bson_iter_value(&branch))) return false;
     }
   }

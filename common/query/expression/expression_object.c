@@ -34,9 +34,8 @@ static bool parse_expr(struct expr_parser *p, struct expression *e, const bson_v
 
 // Appends `doc` to `to` with field `name` set to v; removed when v is missing; appended when new.
 static void append_with(bson_t *to, const bson_value_t *doc, const char *name, const bson_value_t *v) {
-  bson_iter_t it;
   bool found = false;
-  for (value_iter(doc, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(doc); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), name) != 0) {
       doc_append_value(to, bson_iter_key(&it), bson_iter_value(&it));
     } else if (!found) {
@@ -123,9 +122,8 @@ static bool parse_set_field(struct expr_parser *p, struct expression *e, const b
   const char *name = e->op->name;
   bool set = strcmp(name, "$setField") == 0;
   bson_value_t given[N_SET] = {value_missing(), value_missing(), value_missing()};
-  bson_iter_t it;
   if (!value_is_doc(spec)) return error_set(p->err, 4161100, "%s only supports an object as its argument", name);
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     size_t i = 0;
     while (i < N_SET && (strcmp(bson_iter_key(&it), names[i]) != 0 || (i == VALUE && !set))) i++;
     if (i == N_SET) return error_set(p->err, 4161101, "%s found an unknown argument: %s", name, bson_iter_key(&it));

@@ -21,12 +21,11 @@ struct named_field {
 // no_object, no_such_field: codes of the errors.
 static bool read_fields(struct expr_parser *p, const char *op, const bson_value_t *spec, struct named_field *fields,
                         size_t n, int no_object, int no_such_field) {
-  bson_iter_t it;
   if (!value_is_doc(spec)) {
     return error_set(p->err, no_object, "%s only supports an object as its argument", op);
   }
   for (size_t i = 0; i < n; i++) fields[i].value = value_missing();
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     size_t i = 0;
     while (i < n && strcmp(fields[i].name, bson_iter_key(&it)) != 0) i++;
     if (i == n) return error_set(p->err, no_such_field, "Unrecognized parameter to %s: %s", op, bson_iter_key(&it));
@@ -112,17 +111,16 @@ static bool parse_let(struct expr_parser *p, struct expression *e, const bson_va
   if (!value_is_doc(&f[0].value)) {
     return error_set(p->err, ERR_FailedToParse, "invalid parameter: expected an object (vars)");
   }
-  bson_iter_t it;
   size_t n = 0, bound = 0;
-  for (value_iter(&f[0].value, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(&f[0].value); bson_iter_next(&it);) n++;
   e->n = n + 1;
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
   size_t i = 0;
-  for (value_iter(&f[0].value, &it); bson_iter_next(&it); i++) {
+  for (bson_iter_t it = value_elements(&f[0].value); bson_iter_next(&it); i++) {
     if (!check_bound_name(p, bson_iter_key(&it))) return false;
     if (!parse_into(p, &e->args[i], bson_iter_value(&it))) return false;
   }
-  for (value_iter(&f[0].value, &it); bson_iter_next(&it); bound++) {
+  for (bson_iter_t it = value_elements(&f[0].value); bson_iter_next(&it); bound++) {
     size_t slot = expr_bind(p, bson_iter_key(&it));
     if (bound == 0) e->slot = slot; // the others follow it
   }

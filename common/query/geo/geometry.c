@@ -31,9 +31,8 @@ static bool read_place(const bson_value_t *v, struct lnglat *out, struct error *
 }
 
 static size_t count_elements(const bson_value_t *array) {
-  bson_iter_t it;
   size_t n = 0;
-  for (value_iter(array, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) n++;
   return n;
 }
 
@@ -42,8 +41,7 @@ static bool read_places(struct arena *a, const bson_value_t *v, const char *what
   *n = 0;
   if (!value_is_array(v)) return error_set(err, ERR_BadValue, "%s coordinates must be an array", what);
   *out = arena_alloc(a, count_elements(v) * sizeof **out);
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!read_place(bson_iter_value(&it), &(*out)[(*n)++], err)) return false;
   }
   return true;
@@ -95,8 +93,7 @@ static bool read_polygon(struct reader *r, const bson_value_t *v) {
   if (!value_is_array(v)) return error_set(r->err, ERR_BadValue, "Polygon coordinates must be an array");
   size_t n = 0, most = count_elements(v);
   struct sphere_ring *rings = arena_alloc(r->arena, most * sizeof *rings);
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!read_ring(r, bson_iter_value(&it), &rings[n++])) return false;
   }
   if (!n) return error_set(r->err, ERR_BadValue, "Polygon has no loops.");
@@ -117,10 +114,9 @@ static bool read_polygon(struct reader *r, const bson_value_t *v) {
 
 static bool read_each(struct reader *r, const bson_value_t *v, const char *what,
                       bool (*one)(struct reader *r, const bson_value_t *v)) {
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_array(v)) return error_set(r->err, ERR_BadValue, "%s coordinates must be an array", what);
-  for (value_iter(v, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); n++) {
     if (!one(r, bson_iter_value(&it))) return false;
   }
   return n || error_set(r->err, ERR_BadValue, "%s coordinates must have at least 1 element", what);
@@ -233,14 +229,13 @@ bool geometry_stored(struct arena *a, const bson_value_t *v, struct geometry *ou
 }
 
 bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out, double *more, struct error *err) {
-  bson_iter_t it;
   if (!holds_fields(v)) return error_set(err, ERR_BadValue, "Point must be an array or object");
   if (!geometry_check_complexity(v, err) || !read_either(a, v, out, err)) return false;
   if (out->kind != GEOMETRY_POINT) return error_set(err, ERR_BadValue, "Expected geojson geometry with type Point");
   size_t n = out->flat ? count_elements(v) : 2;
   if (n == 2) return true;
   if (n > 3 || !more) return error_set(err, ERR_BadValue, "Point must only contain two numeric elements");
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   for (size_t i = 0; i < 3; i++) bson_iter_next(&it);
   if (!iter_is_number(&it)) return error_set(err, ERR_BadValue, "Point must only contain numeric elements");
   *more = value_double(bson_iter_value(&it));
@@ -250,9 +245,8 @@ bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out
 // --- flat shapes ---
 
 static bool nth(const bson_value_t *v, size_t n, bson_value_t *out) {
-  bson_iter_t it;
   *out = value_missing();
-  for (value_iter(v, &it); bson_iter_next(&it); n--) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); n--) {
     if (n) continue;
     *out = *bson_iter_value(&it);
     return true;
@@ -273,10 +267,9 @@ static bool ask_box(struct arena *a, const bson_value_t *v, struct geometry *out
 }
 
 static bool ask_polygon(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
-  bson_iter_t it;
   out->kind = GEOMETRY_POLYGON;
   out->corners = arena_alloc(a, count_elements(v) * sizeof *out->corners);
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!read_position(bson_iter_value(&it), &out->corners[out->n++], err)) return false;
   }
   return out->n >= 3 ||
@@ -381,12 +374,12 @@ bool geometry_intersects(const struct geometry *asked, const struct geometry *g)
 
 void geometry_positions(const bson_value_t *v, struct arena *a, struct lnglat **list, size_t *n, size_t *cap) {
   struct lnglat p;
-  bson_iter_t it;
   if (!holds_fields(v)) return;
   if (value_is_array(v) && position_of(v, &p)) {
     *list = arena_grow(a, *list, *n, cap, sizeof **list);
     (*list)[(*n)++] = p;
     return;
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) geometry_positions(bson_iter_value(&it), a, list, n, cap);
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);)
+    geometry_positions(bson_iter_value(&it), a, list, n, cap);
 }

@@ -30,8 +30,7 @@ static bool read_limit(const bson_iter_t *at, int32_t no_number, int32_t negativ
 // {$near: [1, 2, MOST], $minDistance: 1, $maxDistance: 5}
 static bool read_pairs(struct arena *a, const bson_value_t *operators, struct geometry *from, struct near *out,
                        struct error *err) {
-  bson_iter_t it;
-  for (value_iter(operators, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(operators); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (is_operator(name)) {
       if (!geometry_point(a, bson_iter_value(&it), from, &out->max, err)) return false;
@@ -50,12 +49,11 @@ static bool read_pairs(struct arena *a, const bson_value_t *operators, struct ge
 // {$near: {$geometry: {...}, $minDistance: 1, $maxDistance: 5}}
 static bool read_geometry(struct arena *a, const bson_value_t *operators, struct geometry *from, struct near *out,
                           struct error *err) {
-  bson_iter_t it, inside;
   bool found = false;
-  value_iter(operators, &it);
+  bson_iter_t it = value_elements(operators);
   bson_iter_next(&it);
   const bson_value_t *argument = bson_iter_value(&it);
-  for (value_iter(argument, &inside); bson_iter_next(&inside);) {
+  for (bson_iter_t inside = value_elements(argument); bson_iter_next(&inside);) {
     const char *name = bson_iter_key(&inside);
     if (strcmp(name, "$geometry") == 0) {
       if (!geometry_point(a, bson_iter_value(&inside), from, NULL, err))
@@ -89,8 +87,7 @@ static bool is_direct(const bson_value_t *argument) {
 bool near_parse(struct arena *a, const char *path, const bson_value_t *operators, struct near *out, struct error *err) {
   *out = (struct near){.path = path, .max = INFINITY};
   struct geometry from = {0};
-  bson_iter_t it;
-  value_iter(operators, &it);
+  bson_iter_t it = value_elements(operators);
   bson_iter_next(&it);
   bool sphere = strcmp(bson_iter_key(&it), "$nearSphere") == 0;
   bool ok = is_direct(bson_iter_value(&it)) ? read_pairs(a, operators, &from, out, err)
@@ -133,10 +130,9 @@ static bool measure(struct search *s, const bson_value_t *v) {
 
 static bool reached(void *ctx, const bson_value_t *v) {
   struct search *s = ctx;
-  bson_iter_t it;
   if (!v || measure(s, v) || !value_is_array(v)) return true;
   // An array of geometries, as a 2d index has it.
-  for (value_iter(v, &it); bson_iter_next(&it);) (void)measure(s, bson_iter_value(&it));
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) (void)measure(s, bson_iter_value(&it));
   return true;
 }
 

@@ -31,10 +31,9 @@ const struct index_type *index_type_named(const char *name) {
 }
 
 const struct index_type *index_type_of(const bson_t *pattern, const char **word) {
-  bson_iter_t it;
   *word = "";
   if (wildcard_is(pattern)) return &wildcard_type;
-  for (bool more = bson_iter_init(&it, pattern); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) continue;
     *word = bson_iter_utf8(&it, NULL);
     break;
@@ -46,8 +45,7 @@ const struct index_type *index_type_of(const bson_t *pattern, const char **word)
 
 const char *index_summary(struct arena *a, const bson_t *pattern) {
   struct buf fields __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     buf_printf(&fields, "%s %s: ", fields.len ? "," : "", bson_iter_key(&it));
     if (BSON_ITER_HOLDS_UTF8(&it))
       buf_printf(&fields, "\"%s\"", bson_iter_utf8(&it, NULL));

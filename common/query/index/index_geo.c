@@ -64,7 +64,6 @@ struct extraction {
 static bool add_plain(void *ctx, const bson_value_t *v) {
   struct extraction *x = ctx;
   bson_value_t value = v ? *v : value_null();
-  bson_iter_t it;
   x->to->found = x->to->found || v;
   if (!v || !value_is_array(v)) {
     value = collation_value(x->arena, x->form->collation, &value);
@@ -72,7 +71,7 @@ static bool add_plain(void *ctx, const bson_value_t *v) {
     return true;
   }
   size_t n = 0;
-  for (value_iter(v, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); n++) {
     value = collation_value(x->arena, x->form->collation, bson_iter_value(&it));
     add_value(x->arena, x->to, &value, x->descending);
   }
@@ -157,9 +156,8 @@ static bool add_place(struct extraction *x, const bson_value_t *v) {
 // A pair, or an array of pairs.
 static bool add_places(void *ctx, const bson_value_t *v) {
   struct extraction *x = ctx;
-  bson_iter_t it;
   if (!v || is_empty(v) || !(value_is_doc(v) || value_is_array(v))) return true;
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   bson_iter_next(&it);
   if (!BSON_ITER_HOLDS_ARRAY(&it) && !BSON_ITER_HOLDS_DOCUMENT(&it)) {
     bson_iter_t second = it;
@@ -180,8 +178,7 @@ static bool keys_with(struct arena *a, const struct index_form *f, const bson_t 
   size_t n = 0;
   struct values *fields = arena_zalloc(a, bson_count_keys(f->pattern) * sizeof *fields);
   bool any = false;
-  bson_iter_t it;
-  for (bson_iter_init(&it, f->pattern); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = doc_iter(f->pattern); bson_iter_next(&it); n++) {
     bool special = BSON_ITER_HOLDS_UTF8(&it);
     struct extraction x = {.arena = a, .form = f, .doc = doc, .to = &fields[n], .err = err};
     x.descending = !special && iter_i64(&it) < 0;
@@ -218,8 +215,7 @@ static bool sphere_takes(const bson_t *pattern, const bson_t *doc, struct error 
   if (doc->len <= GEOMETRY_LARGE) return true;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct check c = {a, err};
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it) && !path_each(doc, bson_iter_key(&it), check_large, &c)) return false;
   }
   return true;

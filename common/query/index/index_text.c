@@ -15,10 +15,9 @@ enum { MOST_WEIGHT = 100000, NEWEST_VERSION = 3 };
 
 static const bson_t *stored_key(struct arena *a, const bson_t *key, struct error *err) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
   enum { BEFORE, WITHIN, BEHIND } at = BEFORE;
   if (doc_has(key, "_fts")) return key;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     bool text = BSON_ITER_HOLDS_UTF8(&it);
     if (text && at == BEHIND) {
       error_set(err, ERR_CannotCreateIndex, "'text' fields in index must all be adjacent");
@@ -56,18 +55,17 @@ static int by_path(const void *a, const void *b) {
 // Those that are given, and 1 for the other fields of the key; by name.
 static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   bson_t key, given, *all = arena_bson(a);
-  bson_iter_t it;
   bson_value_t one = value_int32(1);
   const char *word = doc_str(spec, "weights", NULL);
   if (word && strcmp(word, "$**") != 0)
     return error_set(err, ERR_CannotCreateIndex, "text index option 'weights' must be an object");
   if (word) doc_append_value(all, word, &one);
   if (!doc_doc(spec, "weights", &given)) bson_init(&given);
-  for (bson_iter_init(&it, &given); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&given); bson_iter_next(&it);) {
     if (!add_weight(all, bson_iter_key(&it), bson_iter_value(&it), err)) return false;
   }
   if (doc_doc(spec, "key", &key)) {
-    for (bson_iter_init(&it, &key); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(&key); bson_iter_next(&it);) {
       const char *path = bson_iter_key(&it);
       if (BSON_ITER_HOLDS_UTF8(&it) && strcmp(path, "_fts") != 0 && !doc_has(all, path))
         doc_append_value(all, path, &one);
@@ -75,7 +73,7 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
   }
   size_t n = 0;
   struct weight *weights = arena_alloc(a, bson_count_keys(all) * sizeof *weights);
-  for (bson_iter_init(&it, all); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(all); bson_iter_next(&it);)
     weights[n++] = (struct weight){bson_iter_key(&it), *bson_iter_value(&it)};
   (void)budget_sort(NULL, weights, n, sizeof *weights, by_path, NULL);
   for (size_t i = 1; i < n; i++) {
@@ -123,9 +121,8 @@ struct key_field {
 // Resolves the fields of the pattern once for all words of a document.
 static bool read_fields(struct arena *a, const bson_t *pattern, const bson_t *doc, struct key_field **out, size_t *n,
                         struct error *err) {
-  bson_iter_t it;
   size_t cap = 0;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     struct key_field field = {.kind = FIELD_OF_DOCUMENT, .descending = iter_is_number(&it) && iter_i64(&it) < 0};
     bool array = false;

@@ -98,9 +98,8 @@ bool regex_filters_exist(void) {
 
 // Appends the data on which the verdict depends.
 static void add_subject(const struct regex_filter *f, const bson_t *doc, struct buf *to) {
-  bson_iter_t it;
   buf_add(to, &f->digest, sizeof f->digest);
-  for (bool valid = bson_iter_init(&it, doc); valid && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (f->reads_all || map_get(f->fields, name, strcspn(name, ".")))
       buf_add(to, it.raw + it.off, it.next_off - it.off);

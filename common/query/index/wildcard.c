@@ -39,8 +39,7 @@ static bool is_wild(const bson_iter_t *field) {
 }
 
 bool wildcard_is(const bson_t *pattern) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, pattern); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);)
     if (is_wild(&it)) return true;
   return false;
 }
@@ -73,8 +72,7 @@ static bool takes(const struct wildcard *w, const char *path) {
 }
 
 static void add_paths(struct arena *a, struct wildcard *w, const char *prefix, const bson_t *projection) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, projection); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(projection); bson_iter_next(&it);) {
     const char *path = arena_printf(a, "%s%s", prefix, bson_iter_key(&it));
     if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
       bson_t inner;
@@ -99,8 +97,7 @@ static void read_projection(struct arena *a, const bson_t *spec, struct wildcard
 static bool read_spec(struct arena *a, const bson_t *spec, struct index_form *f, struct error *err) {
   struct wildcard *w = arena_zalloc(a, sizeof *w);
   bson_t *before = arena_bson(a), *after = arena_bson(a);
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, f->pattern); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(f->pattern); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     size_t len = strlen(name);
     if (!is_wild(&it)) {
@@ -166,21 +163,19 @@ static bool add_value(struct extraction *x, bson_iter_t *it) {
 
 // An array's elements have its path; one that is an array itself is a value.
 static bool add_array(struct extraction *x, const bson_t *array) {
-  bson_iter_t it;
   const bson_value_t nothing = {.value_type = BSON_TYPE_UNDEFINED};
   x->out->multikey = true;
   if (bson_empty(array)) return add_key(x, &nothing);
-  for (bool more = bson_iter_init(&it, array); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     if (!add_value(x, &it)) return false;
   }
   return true;
 }
 
 static bool add_document(struct extraction *x, const bson_t *doc) {
-  bson_iter_t it;
   bson_t child;
   size_t parent_len = x->path.len;
-  for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (parent_len) buf_add_byte(&x->path, '.');
     buf_add(&x->path, bson_iter_key(&it), bson_iter_key_len(&it));
     iter_doc(&child, &it);
@@ -193,8 +188,7 @@ static bool add_document(struct extraction *x, const bson_t *doc) {
 
 // An array's elements would each need a key for each of the document's values.
 static bool no_arrays(struct arena *a, const bson_t *pattern, const bson_t *doc, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, pattern); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     bson_t *one = arena_bson(a);
     struct index_keys own;
     doc_append_iter(one, NULL, &it);
@@ -247,9 +241,8 @@ static bool not_with(const bson_t *spec, const char *option, struct error *err) 
 // Which paths it takes must not be said of the pattern's other fields, too.
 static bool check_others(struct arena *a, const bson_t *key, const bson_t *projection, struct error *err) {
   struct wildcard w = {.below = ""};
-  bson_iter_t it;
   add_paths(a, &w, "", projection);
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool named = false;
     if (is_wild(&it)) continue;
@@ -299,8 +292,7 @@ static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *
 // The pattern's one field that is a wildcard, below which none of the others may be.
 static const char *check_fields(struct arena *a, const bson_t *key, struct error *err) {
   const char *wild = NULL;
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) {
       error_set(err, ERR_CannotCreateIndex, "Can't use more than one index plugin for a single index.");
       return NULL;
@@ -315,7 +307,7 @@ static const char *check_fields(struct arena *a, const bson_t *key, struct error
   const char *below = arena_strndup(a, wild, strlen(wild) - strlen("**") - 1);
   if (!*below) return wild;
   below = arena_strndup(a, below, strlen(below) - 1);
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (is_wild(&it) || !is_below(bson_iter_key(&it), below)) continue;
     error_set(err, 7246204,
               "A wildcard index field should not overlap with and index key fields if wildcard projection is empty, "

@@ -47,9 +47,8 @@ static const char *path_of(const bson_value_t *v) {
 }
 
 bool implied_reads_document(const bson_value_t *expression) {
-  bson_iter_t it;
   if (!value_is_doc(expression) && !value_is_array(expression)) return path_of(expression) != NULL;
-  for (bool valid = value_iter(expression, &it); valid && bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(expression); bson_iter_next(&it);) {
     bool literal = !strcmp(bson_iter_key(&it), "$literal") || !strcmp(bson_iter_key(&it), "$const");
     if (!literal && implied_reads_document(bson_iter_value(&it))) return true;
   }
@@ -89,8 +88,7 @@ static bool read_list(struct derivation *d, enum term_kind kind, const bson_valu
   struct term list = {.kind = kind}, **end = &list.first, last = {0}, operand;
   bson_value_t previous = value_missing();
   size_t varying = 0, constants = 0;
-  bson_iter_t it;
-  for (bool valid = value_iter(operands, &it); valid && bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(operands); bson_iter_next(&it);) {
     // The shape of a long list repeats one operand.
     if (varying > 1 && is_same_document(&previous, bson_iter_value(&it))) continue;
     previous = *bson_iter_value(&it);

@@ -13,11 +13,10 @@ static int compare_positions(const void *a, const void *b) {
 }
 
 static bool positions_of_array(struct match_parser *p, const bson_value_t *arg, struct bits_test *out) {
-  bson_iter_t it;
   size_t entries = 0;
-  for (value_iter(arg, &it); bson_iter_next(&it);) entries++;
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) entries++;
   out->positions = arena_alloc(p->arena, entries * sizeof *out->positions);
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);
     int64_t n;
     if (!value_is_number(v) || !value_is_integral(v, &n)) {

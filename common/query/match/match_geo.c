@@ -49,9 +49,8 @@ static bool read_shape(const struct match_leaf *l, struct geometry *out) {
 bool match_parse_geo(const struct match_leaf *l) {
   struct error *err = l->p->err;
   bool within = strcmp(l->op->name, "$geoIntersects") != 0;
-  bson_iter_t it;
   size_t siblings = 0;
-  for (value_iter(l->context, &it); bson_iter_next(&it);) siblings++;
+  for (bson_iter_t it = value_elements(l->context); bson_iter_next(&it);) siblings++;
   if (siblings > 1) return error_set(err, ERR_BadValue, "%s cannot be combined with other operators", l->op->name);
   struct geometry *shape = arena_zalloc(l->p->arena, sizeof *shape);
   if (!read_shape(l, shape)) return false;
@@ -72,8 +71,7 @@ bool match_parse_geo(const struct match_leaf *l) {
 bool match_parse_near(struct match_parser *p, const char *path, const bson_value_t *operators, struct match_node *to) {
   struct near *near = arena_alloc(p->arena, sizeof *near);
   if (!near_parse(p->arena, path, operators, near, p->err)) return false;
-  bson_iter_t it;
-  value_iter(operators, &it);
+  bson_iter_t it = value_elements(operators);
   bson_iter_next(&it);
   struct match_node *n = match_node_new(p, MATCH_NEAR, arena_strdup(p->arena, bson_iter_key(&it)), path);
   n->value = *bson_iter_value(&it);

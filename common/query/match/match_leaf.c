@@ -156,19 +156,18 @@ static int compare_operands(const void *a, const void *b, void *collation) {
 }
 
 static struct match_node *in_node(const struct match_leaf *l) {
-  bson_iter_t it;
   size_t entries = 0, regexes = 0;
   if (!value_is_array(l->arg)) {
     error_set(l->p->err, ERR_BadValue, "%s needs an array", l->op->name);
     return NULL;
   }
-  for (value_iter(l->arg, &it); bson_iter_next(&it); entries++) regexes += BSON_ITER_HOLDS_REGEX(&it);
+  for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it); entries++) regexes += BSON_ITER_HOLDS_REGEX(&it);
   struct match_node *n = match_node_new(l->p, MATCH_IN, "$in", l->path);
   n->value = *l->arg;
   n->test = match_test_in;
   n->in = arena_alloc(l->p->arena, entries * sizeof *n->in);
   room_for_regexes(l->p, n, regexes);
-  for (value_iter(l->arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);
     if (!budget_spend(n->runtime->budget, 2, l->p->err)) return NULL;
     if (match_is_operator_doc(v)) {
@@ -242,10 +241,9 @@ static bool parse_all_entry(struct match_parser *p, const char *path, const bson
 
 static bool parse_all(const struct match_leaf *l) {
   if (!value_is_array(l->arg)) return error_set(l->p->err, ERR_BadValue, "$all needs an array");
-  bson_iter_t it;
   size_t entries = 0;
   bool elem_match = false;
-  for (value_iter(l->arg, &it); bson_iter_next(&it); entries++) {
+  for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it); entries++) {
     const bson_value_t *v = bson_iter_value(&it);
     if (entries == 0) elem_match = first_key_is(v, "$elemMatch");
     if (!budget_check(l->p->runtime->budget, l->p->err) || !parse_all_entry(l->p, l->path, v, elem_match, l->to))
@@ -312,8 +310,7 @@ static bool add_type(struct match_parser *p, struct match_node *n, const bson_va
 static bool parse_type(const struct match_leaf *l) {
   struct match_node *n = leaf_new(l->p, l->op, l->path, l->arg, match_test_type);
   if (value_is_array(l->arg)) {
-    bson_iter_t it;
-    for (value_iter(l->arg, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it);) {
       if (!budget_check(l->p->runtime->budget, l->p->err) || !add_type(l->p, n, bson_iter_value(&it))) return false;
     }
     if (!n->types) return error_set(l->p->err, ERR_FailedToParse, "%s must match at least one type", l->path);
@@ -334,11 +331,10 @@ static bool mod_operand(struct match_parser *p, const bson_value_t *v, const cha
 }
 
 static bool parse_mod(const struct match_leaf *l) {
-  bson_iter_t it;
   size_t n_operands = 0;
   bson_value_t operands[2];
   if (!value_is_array(l->arg)) return error_set(l->p->err, ERR_BadValue, "malformed mod, needs to be an array");
-  for (value_iter(l->arg, &it); bson_iter_next(&it); n_operands++) {
+  for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it); n_operands++) {
     if (n_operands == 2) return error_set(l->p->err, ERR_BadValue, "malformed mod, too many elements");
     operands[n_operands] = *bson_iter_value(&it);
   }
@@ -411,9 +407,8 @@ const struct match_operator *match_operator_find(const char *name) {
 }
 
 bool match_parse_field(struct match_parser *p, const char *path, const bson_value_t *ops, struct match_node *to) {
-  bson_iter_t it;
   if (near_is(ops)) return match_parse_near(p, path, ops, to);
-  for (value_iter(ops, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(ops); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     const struct match_operator *op = match_operator_find(name);
     if (!op && strcmp(name, "$where") == 0) {

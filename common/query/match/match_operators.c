@@ -101,8 +101,7 @@ bool match_test_type(const struct match_node *n, const bson_value_t *v) {
 bool match_test_size(const struct match_node *n, const bson_value_t *v) {
   if (!v || !value_is_array(v)) return false;
   int64_t count = 0;
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (++count > n->size) return false;
   }
   return count == n->size;

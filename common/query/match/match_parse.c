@@ -75,14 +75,13 @@ static bool same_equalities(const struct match_node *x, const struct match_node 
 }
 
 static struct match_node *parse_list(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
-  bson_iter_t it;
   if (!value_is_array(arg)) {
     error_set(p->err, ERR_BadValue, "%s argument must be an array", op->name);
     return NULL;
   }
   struct match_node *list = match_node_new(p, op->kind, op->name, NULL);
   size_t entries = 0;
-  for (value_iter(arg, &it); bson_iter_next(&it); entries++) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it); entries++) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       error_set(p->err, ERR_BadValue, "%s argument's entries must be objects", op->name);
       return NULL;

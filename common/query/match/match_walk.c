@@ -39,9 +39,8 @@ static bool element_matches(const struct match_node *n, const bson_value_t *v) {
 
 static bool elem_match(const struct match_node *n, const bson_value_t *v, int *position) {
   if (!v || !value_is_array(v)) return false;
-  bson_iter_t it;
   int i = 0;
-  for (value_iter(v, &it); bson_iter_next(&it) && match_spend(n->runtime); i++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it) && match_spend(n->runtime); i++) {
     if (!element_matches(n, bson_iter_value(&it))) continue;
     if (position) *position = i;
     return true;
@@ -79,10 +78,9 @@ static bool test_leaf(const struct match_node *n, const bson_value_t *v, int *po
 static bool walk_index(const struct match_node *n, size_t part, const bson_value_t *v, int *position);
 
 static bool walk_array(const struct match_node *n, size_t part, const bson_value_t *array, int *position) {
-  bson_iter_t it;
   int i = 0;
   int64_t index = n->parts[part].index;
-  for (value_iter(array, &it); bson_iter_next(&it) && match_spend(n->runtime); i++) {
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it) && match_spend(n->runtime); i++) {
     bool document = BSON_ITER_HOLDS_DOCUMENT(&it);
     if (!document && i != index) continue;
     const bson_value_t *v = bson_iter_value(&it);

@@ -142,13 +142,12 @@ bson_value_t number_sum_save(const struct number_sum *s, struct arena *a) {
 bool number_sum_merge(struct number_sum *s, const bson_value_t *saved) {
   bson_t doc;
   bson_value_t decimals;
-  bson_iter_t it;
   s->joined = true;
   if (value_is_number(saved)) number_sum_add(s, saved);
   if (!value_is_array(saved)) return value_is_number(saved);
   doc_view(&doc, saved->value.v_doc.data, saved->value.v_doc.data_len);
   if (bson_count_keys(&doc) == 3) {
-    for (value_iter(saved, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(saved); bson_iter_next(&it);) {
       if (!iter_is_number(&it)) return false;
       number_sum_add(s, bson_iter_value(&it));
     }

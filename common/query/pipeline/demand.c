@@ -5,13 +5,12 @@
 
 // A $group by one field, with no accumulator but $first.
 static const char *first_of(const struct stage *s) {
-  bson_iter_t it;
   if (stage_is(s, "$_internalGroupEnds")) {
     bson_value_t last = stage_option(s, "last"), by = stage_option(s, "by");
     return value_truthy(&last) ? NULL : group_single_path(&by);
   }
   if (!stage_is(s, "$group")) return NULL;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     bson_t accumulator;
     iter_doc(&accumulator, &it);
     if (strcmp(bson_iter_key(&it), "_id") != 0 && !doc_has(&accumulator, "$first")) return NULL;

@@ -55,10 +55,9 @@ static void depend_on_reference(struct dependencies *d, const char *text) {
 }
 
 void depend_on_expression(struct dependencies *d, const bson_value_t *spec) {
-  bson_iter_t it;
   if (value_is_string(spec)) depend_on_reference(d, spec->value.v_utf8.str);
   if (!value_is_doc(spec) && !value_is_array(spec)) return;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bson_t arguments;
     iter_doc(&arguments, &it);
@@ -75,17 +74,16 @@ bool condition_is_list(const char *name) {
 }
 
 static void depend_on_filter(struct dependencies *d, const bson_value_t *filter) {
-  bson_iter_t it;
   if (!value_is_doc(filter)) return;
-  for (value_iter(filter, &it); bson_iter_next(&it);) depend_on_condition(d, bson_iter_key(&it), bson_iter_value(&it));
+  for (bson_iter_t it = value_elements(filter); bson_iter_next(&it);)
+    depend_on_condition(d, bson_iter_key(&it), bson_iter_value(&it));
 }
 
 void depend_on_condition(struct dependencies *d, const char *name, const bson_value_t *operand) {
-  bson_iter_t it;
   if (name[0] != '$') {
     depend_on_path(d, name);
   } else if (condition_is_list(name) && value_is_array(operand)) {
-    for (value_iter(operand, &it); bson_iter_next(&it);) depend_on_filter(d, bson_iter_value(&it));
+    for (bson_iter_t it = value_elements(operand); bson_iter_next(&it);) depend_on_filter(d, bson_iter_value(&it));
   } else if (strcmp(name, "$expr") == 0) {
     d->evaluates = true;
     depend_on_expression(d, operand);
@@ -96,8 +94,7 @@ void depend_on_condition(struct dependencies *d, const char *name, const bson_va
 }
 
 void depend_on_sort(struct dependencies *d, const bson_t *pattern) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) depend_on_top(d, bson_iter_key(&it)); // else by $meta
   }
 }
@@ -171,17 +168,15 @@ static void through_lookup(struct dependencies *d, const struct stage *s) {
 
 static void through_window(struct dependencies *d, const struct stage *s) {
   bson_value_t output = stage_option(s, "output");
-  bson_iter_t it;
   depend_on_expression(d, &s->spec);
-  for (value_iter(&output, &it); bson_iter_next(&it);) depend_on_written(d, bson_iter_key(&it));
+  for (bson_iter_t it = value_elements(&output); bson_iter_next(&it);) depend_on_written(d, bson_iter_key(&it));
 }
 
 static void through_densify(struct dependencies *d, const struct stage *s) {
   bson_value_t partitions = stage_option(s, "partitionByFields");
-  bson_iter_t it;
   depend_on_top(d, stage_option(s, "field").value.v_utf8.str);
   if (!value_is_array(&partitions)) return;
-  for (value_iter(&partitions, &it); bson_iter_next(&it);) depend_on_top(d, bson_iter_utf8(&it, NULL));
+  for (bson_iter_t it = value_elements(&partitions); bson_iter_next(&it);) depend_on_top(d, bson_iter_utf8(&it, NULL));
 }
 
 static void through_facet(struct dependencies *d, const struct stage *s) {

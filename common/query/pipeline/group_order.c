@@ -31,10 +31,9 @@ static bool is_accumulator(const bson_iter_t *field) {
 }
 
 bool group_takes_only_last(const struct stage *s) {
-  bson_iter_t it;
   bson_value_t argument;
   if (!stage_is(s, "$group")) return false;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     if (is_accumulator(&it) && strcmp(spec_operator(bson_iter_value(&it), &argument), "$last") != 0) return false;
   }
   return true;
@@ -42,10 +41,9 @@ bool group_takes_only_last(const struct stage *s) {
 
 static const bson_t *paths_of(struct arena *a, const bson_value_t *id) {
   bson_t *paths = arena_bson(a);
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_doc(id)) return path_of(id) && BSON_APPEND_NULL(paths, path_of(id)) ? paths : NULL;
-  for (value_iter(id, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(id); bson_iter_next(&it); n++) {
     const char *path = path_of(bson_iter_value(&it));
     if (!path || bson_iter_key(&it)[0] == '$' || n == MAX_PATHS) return NULL;
     BSON_APPEND_NULL(paths, path);
@@ -57,9 +55,8 @@ static const bson_t *paths_of(struct arena *a, const bson_value_t *id) {
 // another accumulator needs another document.
 static bool needs_end(struct analysis *x, const bson_t *pattern, int sign) {
   bson_t *order = arena_bson(x->arena);
-  bson_iter_t it;
   if (!pattern) return false;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (!iter_is_number(&it)) return false;
     if (!doc_has(x->found.paths, bson_iter_key(&it)))
       BSON_APPEND_INT32(order, bson_iter_key(&it), iter_i64(&it) < 0 ? -sign : sign);
@@ -98,9 +95,8 @@ static bool take_accumulator(struct analysis *x, const bson_value_t *spec) {
 }
 
 static bool take_group(struct analysis *x, const struct stage *s) {
-  bson_iter_t it;
   size_t n = 0;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     if (!strcmp(bson_iter_key(&it), "$doingMerge") || ++n > MAX_ACCUMULATORS) return false;
     if (is_accumulator(&it) && !take_accumulator(x, bson_iter_value(&it))) return false;
   }

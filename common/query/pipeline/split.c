@@ -46,8 +46,8 @@ static void append_stage(struct half *to, const struct stage *s) {
 }
 
 static void prepend(struct arena *a, struct half *to, const char *name, bson_value_t spec) {
-  bson_iter_t it, stage;
-  bson_iter_init(&it, to->stages);
+  bson_iter_t stage;
+  bson_iter_t it = doc_iter(to->stages);
   *to = (struct half){.stages = arena_bson(a)};
   append(to, name, spec);
   while (bson_iter_next(&it)) {

@@ -45,8 +45,7 @@ static void add_stage(struct bson_array *to, const char *name, const bson_value_
 }
 
 static void add_all(struct bson_array *to, const bson_t *array) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, array); more && bson_iter_next(&it);) bson_array_add_iter(to, &it);
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) bson_array_add_iter(to, &it);
 }
 
 static void add_document(struct bson_array *to, const char *name, const bson_t *command, const char *field) {
@@ -221,8 +220,8 @@ static bool belongs_to_reply(const char *name) {
 }
 
 void reply_named(const bson_t *from, const char *ns, bson_t *to) {
-  bson_iter_t it, field;
-  for (bool more = bson_iter_init(&it, from); more && bson_iter_next(&it);) {
+  bson_iter_t field;
+  for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
     bson_t cursor;
     if (belongs_to_reply(bson_iter_key(&it))) continue;
     if (strcmp(bson_iter_key(&it), "cursor") != 0 || !bson_iter_recurse(&it, &field)) {

@@ -105,8 +105,7 @@ void explain_unique(const struct rule *r, size_t *room, const bson_value_t *v, b
 // The first of the elements from `first` on that the schema refuses.
 static void explain_each(const struct schema *s, size_t *room, const bson_value_t *v, int64_t first, const char *reason,
                          bson_t *out) {
-  bson_iter_t it;
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   for (int64_t i = 0; bson_iter_next(&it); i++) {
     if (i < first || schema_accepts(s, bson_iter_value(&it))) continue;
     BSON_APPEND_UTF8(out, "reason", reason);
@@ -118,13 +117,12 @@ static void explain_each(const struct schema *s, size_t *room, const bson_value_
 
 void explain_items(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
   bson_t one;
-  bson_iter_t it;
   if (value_is_doc(&r->arg)) {
     explain_each(r->schemas[0], room, v, 0, "At least one item did not match the sub-schema", out);
     return;
   }
   struct bson_array list = BSON_ARRAY_BEGIN(out, "details");
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   for (size_t i = 0; i < r->n && bson_iter_next(&it); i++) {
     if (schema_accepts(r->schemas[i], bson_iter_value(&it))) continue;
     bson_array_begin_doc(&list, &one);
@@ -136,7 +134,6 @@ void explain_items(const struct rule *r, size_t *room, const bson_value_t *v, bs
 }
 
 void explain_additional_items(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_iter_t it;
   int64_t first = schema_first_additional(r->schema);
   if (r->n) {
     explain_each(r->schemas[0], room, v, first, "At least one additional item did not match the sub-schema", out);
@@ -145,7 +142,7 @@ void explain_additional_items(const struct rule *r, size_t *room, const bson_val
   append_specified(r, out);
   BSON_APPEND_UTF8(out, "reason", "found additional items");
   struct bson_array list = BSON_ARRAY_BEGIN(out, "additionalItems");
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   for (int64_t i = 0; bson_iter_next(&it); i++)
     if (i >= first) bson_array_add_iter(&list, &it);
   bson_array_end(out, &list);
@@ -154,9 +151,8 @@ void explain_additional_items(const struct rule *r, size_t *room, const bson_val
 // --- objects ---
 
 static void append_missing(const struct schema *s, const bson_value_t *object, const bson_value_t *names, bson_t *out) {
-  bson_iter_t it;
   struct bson_array list = BSON_ARRAY_BEGIN(out, "missingProperties");
-  for (value_iter(names, &it); bson_iter_next(&it);)
+  for (bson_iter_t it = value_elements(names); bson_iter_next(&it);)
     if (!schema_has(s, object, bson_iter_utf8(&it, NULL))) bson_array_add_iter(&list, &it);
   bson_array_end(out, &list);
 }
@@ -187,8 +183,7 @@ void explain_pattern_properties(const struct rule *r, size_t *room, const bson_v
   bson_t one;
   struct bson_array list = BSON_ARRAY_BEGIN(out, "details");
   for (size_t i = 0; i < r->n && schema_continues(r->schema); i++) {
-    bson_iter_t it;
-    for (value_iter(v, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
       const struct named_schema *d = &r->named[i];
       if (!schema_pattern_names(r->schema, d, bson_iter_key(&it)) || schema_accepts(d->value, bson_iter_value(&it)))
         continue;
@@ -204,21 +199,19 @@ void explain_pattern_properties(const struct rule *r, size_t *room, const bson_v
 }
 
 static void list_additional(const struct rule *r, const bson_value_t *v, bson_t *out) {
-  bson_iter_t it;
   append_specified(r, out);
   struct bson_array list = BSON_ARRAY_BEGIN(out, "additionalProperties");
-  for (value_iter(v, &it); bson_iter_next(&it);)
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);)
     if (!schema_names(r->schema, bson_iter_key(&it))) bson_array_add_str(&list, bson_iter_key(&it));
   bson_array_end(out, &list);
 }
 
 void explain_additional_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_iter_t it;
   if (!r->n) {
     list_additional(r, v, out);
     return;
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (schema_names(r->schema, bson_iter_key(&it)) || schema_accepts(r->schemas[0], bson_iter_value(&it))) continue;
     BSON_APPEND_UTF8(out, "reason", "at least one additional property did not match the subschema");
     BSON_APPEND_UTF8(out, "failingProperty", bson_iter_key(&it));

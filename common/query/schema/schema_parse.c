@@ -67,12 +67,11 @@ static bool add_type(struct schema_parser *p, struct rule *r, const bson_value_t
 }
 
 static bool parse_type(struct schema_parser *p, struct rule *r, const bson_value_t *arg) {
-  bson_iter_t it;
   const char *other = strcmp(r->keyword->name, "type") ? "type" : "bsonType";
   if (doc_has(p->of, other))
     return error_set(p->err, ERR_FailedToParse, "Cannot specify both $jsonSchema keywords 'type' and 'bsonType'");
   if (!value_is_array(arg)) return add_type(p, r, arg);
-  for (value_iter(arg, &it); bson_iter_next(&it);)
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);)
     if (!add_type(p, r, bson_iter_value(&it))) return false;
   return r->types || unusable(p, r, "must name at least one type");
 }
@@ -121,9 +120,8 @@ static bool parse_encrypt(struct schema_parser *p, struct rule *r, const bson_va
   if (!value_is_doc(arg)) return wrong_type(p, r, "an object");
   doc_view(&options, arg->value.v_doc.data, arg->value.v_doc.data_len);
   if (!doc_get(&options, "bsonType", &it)) return true;
-  bson_iter_t name;
   if (!BSON_ITER_HOLDS_ARRAY(&it)) return add_type(p, r, bson_iter_value(&it));
-  for (bson_iter_recurse(&it, &name); bson_iter_next(&name);)
+  for (bson_iter_t name = iter_children(&it); bson_iter_next(&name);)
     if (!add_type(p, r, bson_iter_value(&name))) return false;
   return true;
 }
@@ -139,9 +137,8 @@ static bool parse_pattern(struct schema_parser *p, struct rule *r, const bson_va
 // --- schemas within ---
 
 static bool parse_schemas(struct schema_parser *p, struct rule *r, const bson_value_t *array) {
-  bson_iter_t it;
   r->schemas = arena_alloc(p->arena, ((size_t)schema_count(array) + 1) * sizeof *r->schemas);
-  for (value_iter(array, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return wrong_type(p, r, "an array of objects");
     if (!(r->schemas[r->n++] = schema_parse_nested(p, bson_iter_value(&it)))) return false;
   }
@@ -180,10 +177,9 @@ static bool parse_unique(struct schema_parser *p, struct rule *r, const bson_val
 }
 
 static bool parse_enum(struct schema_parser *p, struct rule *r, const bson_value_t *arg) {
-  bson_iter_t it;
   if (!value_is_array(arg)) return wrong_type(p, r, "an array");
   r->values = arena_alloc(p->arena, ((size_t)schema_count(arg) + 1) * sizeof *r->values);
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     if (!continues(p)) return false;
     r->values[r->n++] = schema_key(r->schema, p->arena, bson_iter_value(&it));
   }
@@ -193,12 +189,11 @@ static bool parse_enum(struct schema_parser *p, struct rule *r, const bson_value
 // --- properties ---
 
 static bool parse_names(struct schema_parser *p, const struct rule *r, const bson_value_t *array) {
-  bson_iter_t it;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   if (!value_is_array(array)) return wrong_type(p, r, "an array");
   size_t n = 0;
   struct key *names = arena_alloc(a, ((size_t)schema_count(array) + 1) * sizeof *names);
-  for (value_iter(array, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) return wrong_type(p, r, "an array of strings");
     if (!continues(p)) return false;
     names[n++] = schema_key(r->schema, a, bson_iter_value(&it));
@@ -211,11 +206,10 @@ static bool parse_required(struct schema_parser *p, struct rule *r, const bson_v
 }
 
 static bool parse_named(struct schema_parser *p, struct rule *r, const bson_value_t *arg) {
-  bson_iter_t it;
   bool patterns = !strcmp(r->keyword->name, "patternProperties"), lists = !strcmp(r->keyword->name, "dependencies");
   if (!value_is_doc(arg)) return wrong_type(p, r, "an object");
   r->named = arena_zalloc(p->arena, ((size_t)schema_count(arg) + 1) * sizeof *r->named);
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     struct named_schema *d = &r->named[r->n++];
     const bson_value_t *v = bson_iter_value(&it);
     d->name = bson_iter_key(&it);
@@ -293,9 +287,8 @@ static bool check_known(struct schema_parser *p, const char *name) {
 }
 
 static bool parse_rules(struct schema_parser *p, struct schema *s) {
-  bson_iter_t it;
   bson_value_t arg;
-  for (bson_iter_init(&it, s->spec); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(s->spec); bson_iter_next(&it);)
     if (!continues(p) || !check_known(p, bson_iter_key(&it))) return false;
   s->rules = arena_zalloc(p->arena, (bson_count_keys(s->spec) + 1) * sizeof *s->rules);
   for (size_t i = 0; i < N_KEYWORDS; i++) {

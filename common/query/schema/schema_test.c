@@ -77,9 +77,8 @@ static int by_name(const void *a, const void *b) {
 static bson_value_t in_order_of_names(const struct schema *s, struct arena *a, const bson_value_t *v) {
   if (!value_is_doc(v) && !value_is_array(v)) return *v;
   size_t n = (size_t)schema_count(v), i = 0;
-  bson_iter_t it;
   struct field *fields = arena_alloc(a, (n + 1) * sizeof *fields);
-  for (value_iter(v, &it); bson_iter_next(&it);)
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);)
     fields[i++] = (struct field){bson_iter_key(&it), *bson_iter_value(&it)};
   if (value_is_doc(v) && !sort_within(s, fields, n, sizeof *fields, by_name)) return value_null();
   bson_t *out = arena_bson(a);
@@ -185,9 +184,8 @@ bool schema_pattern_holds(const struct rule *r, const bson_value_t *v) {
 // --- arrays ---
 
 int64_t schema_count(const bson_value_t *v) {
-  bson_iter_t it;
   int64_t n = 0;
-  for (value_iter(v, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
   return n;
 }
 
@@ -214,9 +212,8 @@ static int by_key_then_index(const void *a, const void *b) {
 bool schema_first_duplicate(const struct schema *s, const bson_value_t *array, bson_value_t *out) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct element *list = arena_alloc(a, ((size_t)schema_count(array) + 1) * sizeof *list);
-  bson_iter_t it;
   size_t n = 0, first = 0;
-  for (value_iter(array, &it); bson_iter_next(&it) && schema_continues(s); n++)
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it) && schema_continues(s); n++)
     list[n] = (struct element){
         .key = schema_key(s, a, bson_iter_value(&it)), .value = *bson_iter_value(&it), .index = (int64_t)n};
   if (!sort_within(s, list, n, sizeof *list, by_key_then_index)) return false;
@@ -232,10 +229,9 @@ bool schema_unique_holds(const struct rule *r, const bson_value_t *v) {
 }
 
 bool schema_items_holds(const struct rule *r, const bson_value_t *v) {
-  bson_iter_t it;
   bool each = value_is_doc(&r->arg);
   if (!value_is_array(v)) return true;
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   for (size_t i = 0; bson_iter_next(&it) && (each || i < r->n); i++)
     if (!schema_accepts(r->schemas[each ? 0 : i], bson_iter_value(&it))) return false;
   return true;
@@ -247,10 +243,9 @@ int64_t schema_first_additional(const struct schema *s) {
 }
 
 bool schema_additional_items_holds(const struct rule *r, const bson_value_t *v) {
-  bson_iter_t it;
   int64_t first = schema_first_additional(r->schema);
   if (!value_is_array(v) || first < 0) return true;
-  value_iter(v, &it);
+  bson_iter_t it = value_elements(v);
   for (int64_t i = 0; bson_iter_next(&it); i++)
     if (i >= first && !(r->n ? schema_accepts(r->schemas[0], bson_iter_value(&it)) : r->allowed)) return false;
   return true;
@@ -271,8 +266,7 @@ bool schema_has(const struct schema *s, const bson_value_t *object, const char *
 }
 
 static bool has_all(const struct schema *s, const bson_value_t *object, const bson_value_t *names) {
-  bson_iter_t it;
-  for (value_iter(names, &it); bson_iter_next(&it);)
+  for (bson_iter_t it = value_elements(names); bson_iter_next(&it);)
     if (!schema_has(s, object, bson_iter_utf8(&it, NULL))) return false;
   return true;
 }
@@ -296,9 +290,8 @@ bool schema_pattern_names(const struct schema *s, const struct named_schema *d, 
 }
 
 bool schema_pattern_properties_holds(const struct rule *r, const bson_value_t *v) {
-  bson_iter_t it;
   if (!value_is_doc(v)) return true;
-  for (value_iter(v, &it); bson_iter_next(&it) && schema_continues(r->schema);)
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it) && schema_continues(r->schema);)
     for (size_t i = 0; i < r->n; i++)
       if (schema_pattern_names(r->schema, &r->named[i], bson_iter_key(&it)) &&
           !schema_accepts(r->named[i].value, bson_iter_value(&it)))
@@ -317,9 +310,8 @@ bool schema_names(const struct schema *s, const char *property) {
 }
 
 bool schema_additional_properties_holds(const struct rule *r, const bson_value_t *v) {
-  bson_iter_t it;
   if (!value_is_doc(v)) return true;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (schema_names(r->schema, bson_iter_key(&it))) continue;
     if (!(r->n ? schema_accepts(r->schemas[0], bson_iter_value(&it)) : r->allowed)) return false;
   }

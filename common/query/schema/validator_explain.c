@@ -53,8 +53,7 @@ static const bson_value_t *keep(struct arena *a, const bson_value_t *v) {
 
 // {a: {$gt: 1, $lt: 5}, b: 1} has three.
 static void read_clauses(struct explanation *e, const bson_value_t *filter, struct clauses *out) {
-  bson_iter_t it, op;
-  for (value_iter(filter, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(filter); bson_iter_next(&it);) {
     const bson_value_t *v = keep(e->arena, bson_iter_value(&it));
     const char *name = bson_iter_key(&it);
     if (!strcmp(name, "$comment")) continue;
@@ -62,7 +61,7 @@ static void read_clauses(struct explanation *e, const bson_value_t *filter, stru
       add_clause(e, out, (struct clause){.name = name, .arg = v});
       continue;
     }
-    for (value_iter(v, &op); bson_iter_next(&op);)
+    for (bson_iter_t op = value_elements(v); bson_iter_next(&op);)
       if (strcmp(bson_iter_key(&op), "$options") != 0)
         add_clause(e, out,
                    (struct clause){
@@ -108,14 +107,13 @@ static void consider(struct considered *c, const bson_value_t *v) {
 }
 
 static void walk(struct considered *c, const struct path_part *parts, size_t n, const bson_value_t *v) {
-  bson_iter_t it;
   int64_t i = 0;
   if (!n && (!value_is_array(v) || !c->inside)) {
     consider(c, v);
     return;
   }
   if (!value_is_doc(v) && !value_is_array(v)) return;
-  for (value_iter(v, &it); bson_iter_next(&it); i++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); i++) {
     const bson_value_t *child = bson_iter_value(&it);
     if (!n) {
       c->array = true;
@@ -275,12 +273,11 @@ static void end_entry(struct bson_array *list, bson_t *entry, bson_t *details) {
 
 static void explain_list(struct explanation *e, const struct clause *c, bool turned, bson_t *out) {
   bson_t entry, details;
-  bson_iter_t it;
   size_t index = 0;
   bool inside = strcmp(c->name, "$nor") ? turned : !turned;
   BSON_APPEND_UTF8(out, "operatorName", c->name);
   struct bson_array list = BSON_ARRAY_BEGIN(out, inside ? "clausesSatisfied" : "clausesNotSatisfied");
-  for (value_iter(c->arg, &it); bson_iter_next(&it) && e->room; index++) {
+  for (bson_iter_t it = value_elements(c->arg); bson_iter_next(&it) && e->room; index++) {
     bson_t filter;
     iter_doc(&filter, &it);
     if (holds(e, &filter) != inside) continue;

@@ -46,8 +46,7 @@ const struct text_fields *text_fields_read(struct arena *a, const bson_t *spec) 
   bson_t *weights = arena_alloc(a, sizeof *weights);
   if (!doc_doc(spec, "weights", weights)) weights = arena_bson(a);
   f->weights = arena_alloc(a, bson_count_keys(weights) * sizeof *f->weights);
-  bson_iter_t it;
-  for (bson_iter_init(&it, weights); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(weights); bson_iter_next(&it);)
     f->weights[f->n_weights++] = (struct weight){bson_iter_key(&it), value_double(bson_iter_value(&it))};
   qsort(f->weights, f->n_weights, sizeof *f->weights, by_path);
   f->others = doc_double(weights, "$**", 0);
@@ -118,14 +117,13 @@ static bool language_of(const struct walk *w, const bson_t *doc, const struct la
 static bool walk_document(struct walk *w, const bson_value_t *doc, const struct language *language);
 
 static bool walk_value(struct walk *w, const bson_value_t *v, const struct language *language) {
-  bson_iter_t it;
   double weight;
   if (value_is_string(v) && (weight = weight_of(w->fields, buf_str(&w->path))) > 0) {
     w->fn(w->ctx, &(struct text){v->value.v_utf8.str, v->value.v_utf8.len, weight, language});
   } else if (value_is_doc(v) && leads_on(w->fields, buf_str(&w->path))) {
     return walk_document(w, v, language);
   } else if (value_is_array(v)) {
-    for (value_iter(v, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
       if (BSON_ITER_HOLDS_ARRAY(&it) && w->fields->others == 0) continue; // Only "$**" enters nested arrays.
       if (!walk_value(w, bson_iter_value(&it), language)) return false;
     }
@@ -136,11 +134,10 @@ static bool walk_value(struct walk *w, const bson_value_t *v, const struct langu
 // Recurses as deep as documents nest.
 static bool walk_document(struct walk *w, const bson_value_t *doc, const struct language *language) {
   bson_t view;
-  bson_iter_t it;
   size_t parent_len = w->path.len;
   doc_view(&view, doc->value.v_doc.data, doc->value.v_doc.data_len);
   if (!language_of(w, &view, &language)) return false;
-  for (bson_iter_init(&it, &view); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&view); bson_iter_next(&it);) {
     if (w->fields->others > 0 && strcmp(bson_iter_key(&it), w->fields->language_field) == 0) continue;
     if (parent_len) buf_add_byte(&w->path, '.');
     buf_add(&w->path, bson_iter_key(&it), bson_iter_key_len(&it));
@@ -322,13 +319,12 @@ static bool take_argument(struct text_query *q, const bson_iter_t *at, struct er
 
 struct text_query *text_query_parse(struct arena *a, const bson_value_t *argument, struct error *err) {
   struct text_query *q = arena_zalloc(a, sizeof *q);
-  bson_iter_t it;
   q->arena = a;
   if (!value_is_doc(argument)) {
     error_set(err, ERR_BadValue, "$text expects an object");
     return NULL;
   }
-  for (value_iter(argument, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(argument); bson_iter_next(&it);) {
     if (!take_argument(q, &it, err)) return NULL;
   }
   if (q->search) return q;

@@ -62,8 +62,8 @@ static bool add_change(struct application *x, struct field_changes *all, char ki
 }
 
 static bool read_changes(struct application *x, const bson_t *diff, struct field_changes *all) {
-  bson_iter_t it, field;
-  for (bool more = bson_iter_init(&it, diff); more && bson_iter_next(&it);) {
+  bson_iter_t field;
+  for (bson_iter_t it = doc_iter(diff); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     if (*key == 's') {
       if (!add_change(x, all, 's', key + 1, &it)) return false;
@@ -78,8 +78,7 @@ static bool read_changes(struct application *x, const bson_t *diff, struct field
 }
 
 static bool change_fields(struct application *x, const bson_t *before, const struct field_changes *all, bson_t *out) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, before); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(before); bson_iter_next(&it);) {
     struct field_change *c = map_gets(all->by_name, bson_iter_key(&it));
     if (!c) {
       doc_append_iter(out, NULL, &it);
@@ -141,11 +140,10 @@ static bool keep_until(struct application *x, struct array_walk *w, int64_t end,
 
 static bool apply_to_array(struct application *x, const bson_t *before, const bson_t *diff, bson_t *out) {
   struct array_walk w = {0};
-  bson_iter_t it;
   int64_t length = doc_i64(diff, "l", -1);
   if (length < 0 && doc_has(diff, "l")) return malformed(x, "l");
   w.has_old = bson_iter_init(&w.old, before) && bson_iter_next(&w.old);
-  for (bool more = bson_iter_init(&it, diff); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(diff); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     char *end;
     if (!strcmp(key, "a") || !strcmp(key, "l")) continue;

@@ -72,7 +72,7 @@ static void copy_field(struct field_finder *after, const char *name, bson_t *out
 }
 
 void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out) {
-  bson_iter_t it, field;
+  bson_iter_t it;
   struct field_finder fields = {0};
   if (!bson_iter_init(&it, outline) || !bson_iter_init(&fields.begin, after)) return;
   while (bson_iter_next(&it)) {
@@ -85,7 +85,7 @@ void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out) {
       outline_excerpt(&below, &value, &part);
       bson_append_document_end(out, &part);
     } else if (BSON_ITER_HOLDS_DOCUMENT(&it) && name[0] != 'd') {
-      for (bool more = bson_iter_recurse(&it, &field); more && bson_iter_next(&field);)
+      for (bson_iter_t field = iter_children(&it); bson_iter_next(&field);)
         copy_field(&fields, bson_iter_key(&field), out);
     } else if (BSON_ITER_HOLDS_NULL(&it)) {
       copy_field(&fields, name + 1, out);
@@ -159,7 +159,7 @@ static void describe_truncation(struct description *d, const struct path *p, con
 }
 
 static void describe(struct description *d, const struct path *at, const bson_t *outline, const bson_t *after) {
-  bson_iter_t it, field;
+  bson_iter_t it;
   bool array = doc_bool(outline, "a", false);
   struct field_finder fields = {0};
   if (!bson_iter_init(&it, outline) || !bson_iter_init(&fields.begin, after)) return;
@@ -171,7 +171,7 @@ static void describe(struct description *d, const struct path *at, const bson_t 
       iter_doc(&below, &it);
       if (find_below(&fields, name + 1, &value)) describe(d, &p, &below, &value);
     } else if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
-      for (bool more = bson_iter_recurse(&it, &field); more && bson_iter_next(&field) && memory_check(NULL);) {
+      for (bson_iter_t field = iter_children(&it); bson_iter_next(&field) && memory_check(NULL);) {
         struct path p = step(d, at, bson_iter_key(&field), false);
         describe_field(d, &p, &fields, name[0] == 'd');
       }

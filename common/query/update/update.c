@@ -61,9 +61,8 @@ static bool id_is_first(const bson_t *doc) {
 // The document with this _id as its first field.
 static const bson_t *led_by(struct arena *a, const bson_value_t *id, const bson_t *doc) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
   doc_append_value(out, "_id", id);
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "_id") != 0) doc_append_value(out, bson_iter_key(&it), bson_iter_value(&it));
   }
   return out;

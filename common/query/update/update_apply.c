@@ -65,12 +65,11 @@ static void note_fault(struct first_fault *f, const struct update_node *child, s
 }
 
 static bool apply_fields(const struct update_node *n, struct update_run *r, const bson_value_t *old, bson_t *out) {
-  bson_iter_t it;
   bson_value_t v, missing = value_missing();
   bool *there = arena_zalloc(r->arena, n->n);
   struct first_fault fault = {.place = n->n};
   if (!value_is_missing(old)) {
-    for (value_iter(old, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(old); bson_iter_next(&it);) {
       const bson_value_t *field = bson_iter_value(&it);
       if (!budget_check(r->budget, r->err)) return false;
       const struct update_node *child = child_named(n, r, bson_iter_key(&it), bson_iter_key_len(&it));
@@ -180,11 +179,10 @@ static bool apply_array(const struct update_node *n, struct update_run *r, const
       return error_set(r->err, ERR_BadValue, "The destination field cannot be an array element, '%s'", child->path);
     return not_viable(child, n, r, old);
   }
-  bson_iter_t it;
   bson_value_t v;
   int64_t i = 0;
   const struct element_steps steps = update_element_steps(r->arena, n);
-  for (value_iter(old, &it); bson_iter_next(&it); i++) {
+  for (bson_iter_t it = value_elements(old); bson_iter_next(&it); i++) {
     if (!apply_element(n, &steps, r, (uint32_t)i, bson_iter_value(&it), &v)) return false;
     append_element(out, i, &v);
     if (!may_grow(r, out) || !budget_spend(r->budget, 2, r->err)) return false;

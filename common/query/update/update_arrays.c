@@ -39,9 +39,9 @@ static void list_insert(struct list *l, size_t at, const bson_value_t *values, s
 // If the budget ends it, the list is incomplete. The same holds for list_value(). The caller checks the budget again.
 static struct list list_of(struct arena *a, struct budget *b, const bson_value_t *array) {
   struct list l = {.arena = a};
-  bson_iter_t it;
   if (!value_is_array(array)) return l;
-  for (value_iter(array, &it); bson_iter_next(&it) && budget_check(b, NULL);) list_add(&l, bson_iter_value(&it));
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it) && budget_check(b, NULL);)
+    list_add(&l, bson_iter_value(&it));
   return l;
 }
 
@@ -130,9 +130,8 @@ static bool parse_integer(struct update_parser *p, const char *what, const bson_
 }
 
 static bool parse_push(struct update_parser *p, struct update_leaf *l) {
-  bson_iter_t it;
   if (!has_each(&l->value)) return take_one(p, l);
-  for (value_iter(&l->value, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&l->value); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     const bson_value_t *v = bson_iter_value(&it);
     if (strcmp(key, "$each") == 0) {
@@ -300,8 +299,7 @@ static bool apply_add_to_set(const struct update_leaf *l, struct update_run *r, 
 static bool queries_documents(const bson_value_t *operand) {
   if (!value_is_doc(operand)) return false;
   if (!match_is_operator_doc(operand)) return true;
-  bson_iter_t it;
-  value_iter(operand, &it);
+  bson_iter_t it = value_elements(operand);
   if (!bson_iter_next(&it)) return true;
   const char *first = bson_iter_key(&it);
   return !strcmp(first, "$and") || !strcmp(first, "$or") || !strcmp(first, "$nor") || !strcmp(first, "$expr");

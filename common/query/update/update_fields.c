@@ -113,7 +113,6 @@ static bool apply_max(const struct update_leaf *l, struct update_run *r, const b
 // --- $currentDate ---
 
 static bool parse_current_date(struct update_parser *p, struct update_leaf *l) {
-  bson_iter_t it;
   if (l->value.value_type == BSON_TYPE_BOOL) return true;
   if (!value_is_doc(&l->value)) {
     return error_set(p->err, ERR_BadValue,
@@ -122,7 +121,7 @@ static bool parse_current_date(struct update_parser *p, struct update_leaf *l) {
                      name_of(&l->value));
   }
   bool typed = false;
-  for (value_iter(&l->value, &it); bson_iter_next(&it); typed = true) {
+  for (bson_iter_t it = value_elements(&l->value); bson_iter_next(&it); typed = true) {
     if (strcmp(bson_iter_key(&it), "$type") != 0) {
       return error_set(p->err, ERR_BadValue, "Unrecognized $currentDate option: %s", bson_iter_key(&it));
     }
@@ -153,7 +152,6 @@ static bool apply_current_date(const struct update_leaf *l, struct update_run *r
 // --- $bit: {and: n, or: n, xor: n}, in this order ---
 
 static bool parse_bit(struct update_parser *p, struct update_leaf *l) {
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_doc(&l->value)) {
     return error_set(p->err, ERR_BadValue,
@@ -161,7 +159,7 @@ static bool parse_bit(struct update_parser *p, struct update_leaf *l) {
                      "document: {$bit: {field: {and/or/xor: #}}",
                      name_of(&l->value));
   }
-  for (value_iter(&l->value, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(&l->value); bson_iter_next(&it); n++) {
     const char *key = bson_iter_key(&it);
     if (strcmp(key, "and") != 0 && strcmp(key, "or") != 0 && strcmp(key, "xor") != 0) {
       return error_set(p->err, ERR_BadValue,
@@ -190,8 +188,7 @@ static bool apply_bit(const struct update_leaf *l, struct update_run *r, const b
                      update_document_id(r), last_part(l->path), name_of(old));
   }
   int64_t n = value_is_missing(old) ? 0 : value_i64(old);
-  bson_iter_t it;
-  for (value_iter(&l->value, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&l->value); bson_iter_next(&it);) {
     int64_t by = bson_iter_as_int64(&it);
     wide |= BSON_ITER_HOLDS_INT64(&it);
     const char *key = bson_iter_key(&it);

@@ -27,14 +27,13 @@ const struct update_operator *update_operator_find(const char *name) {
 }
 
 static bool parse_operator(struct update_parser *p, const struct update_operator *op, const bson_value_t *fields) {
-  bson_iter_t it;
   if (!value_is_doc(fields)) {
     return error_set(p->err, ERR_FailedToParse,
                      "Modifiers operate on fields but we found type %s instead. For example: "
                      "{$mod: {<field>: ...}} not {%s: %s}",
                      type_name(fields->value_type), op->name, value_text(p->arena, fields));
   }
-  for (value_iter(fields, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(fields); bson_iter_next(&it);) {
     struct update_leaf *l = arena_zalloc(p->arena, sizeof *l);
     l->op = op;
     l->path = arena_strdup(p->arena, bson_iter_key(&it));
@@ -154,9 +153,8 @@ static bool all_filters_used(struct update_parser *p, const bson_t *u) {
 // --- replacements and pipelines ---
 
 static bool parse_replacement(struct update *u, struct update_parser *p) {
-  bson_iter_t it;
   u->kind = UPDATE_REPLACEMENT;
-  for (bson_iter_init(&it, u->replacement); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(u->replacement); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool dbref = strcmp(name, "$ref") == 0 || strcmp(name, "$id") == 0 || strcmp(name, "$db") == 0;
     if (name[0] != '$' || dbref) continue;
@@ -191,7 +189,6 @@ static bool parse_stage(struct update *u, struct update_parser *p, const bson_va
 }
 
 static bool parse_pipeline(struct update *u, struct update_parser *p, const bson_t *stages) {
-  bson_iter_t it;
   u->kind = UPDATE_PIPELINE;
   u->deepens = true;
   if (p->n_filters)
@@ -206,7 +203,7 @@ static bool parse_pipeline(struct update *u, struct update_parser *p, const bson
   variables_spend_from(u->vars, p->options ? p->options->budget : NULL);
   variables_collate(u->vars, p->options ? p->options->collation : NULL);
   u->stages = arena_zalloc(p->arena, n * sizeof(struct transform *));
-  for (bson_iter_init(&it, stages); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     if (!parse_stage(u, p, bson_iter_value(&it))) return false;
   }
   return true;

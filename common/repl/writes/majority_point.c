@@ -184,11 +184,10 @@ bool majority_point_write_message(const struct repl *r, bson_t *message) {
 void majority_point_read_message(struct repl *r, const bson_t *message) {
   struct optime told = {.index = (uint64_t)doc_i64(message, "index", 0), .term = doc_i64(message, "term", 0)};
   bson_t floors;
-  bson_iter_t it;
   if (!doc_timestamp(message, "ts", &told.ts) || !doc_doc(message, "floors", &floors)) return;
   r->point.told = told;
   r->point.told_wall_ms = doc_i64(message, "wall", 0);
-  for (bool ok = bson_iter_init(&it, &floors); ok && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&floors); bson_iter_next(&it);) {
     uint32_t seconds, increment;
     bson_iter_timestamp(&it, &seconds, &increment);
     view_raise_floor(r->store, bson_iter_key(&it), (uint64_t)seconds << 32 | increment);

@@ -12,8 +12,8 @@ struct redirect {
 
 // Overwrites the file ids in an array of changes. The redirects are in log order, so a change follows repeated merges.
 static void redirect_changes(const bson_t *changes, const struct redirect *list, size_t n) {
-  bson_iter_t change, file;
-  for (bool more = bson_iter_init(&change, changes); more && bson_iter_next(&change);) {
+  bson_iter_t file;
+  for (bson_iter_t change = doc_iter(changes); bson_iter_next(&change);) {
     if (!bson_iter_recurse(&change, &file) || !bson_iter_find(&file, "f")) continue;
     for (const struct redirect *x = list; x < list + n; x++) {
       if (iter_i64(&file) != x->from) continue;

@@ -89,9 +89,7 @@ static void restore_operations(struct change_list *l, const bson_t *saved) {
 }
 
 bool write_restore(struct write *w, const bson_t *saved) {
-  bson_t locks;
-  bson_iter_t it;
-  for (bool more = doc_doc(saved, "locks", &locks) && bson_iter_init(&it, &locks); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(saved, "locks"); bson_iter_next(&it);) {
     const uint8_t *b;
     uint32_t len;
     bson_iter_binary(&it, NULL, &len, &b);

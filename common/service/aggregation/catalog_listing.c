@@ -5,8 +5,7 @@
 #include "common/bson/doc.h"
 
 static bool read_options(const bson_t *options, struct catalog_listing *l, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, options); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool *wanted = !strcmp(name, "shards")                   ? &l->shards
                    : !strcmp(name, "tracked")                ? &l->tracked

@@ -47,7 +47,6 @@ static bool read_out_field(struct job *j, const char *name, const bson_value_t *
 
 static bool read_out(struct job *j, struct error *err) {
   bson_t out;
-  bson_iter_t it;
   j->collection = doc_str(j->command, "out", NULL);
   if (j->collection) {
     j->action = "replace";
@@ -59,7 +58,7 @@ static bool read_out(struct job *j, struct error *err) {
       return error_set(err, ERR_InvalidOptions, "'inline' must be the only field of 'out'");
     return doc_double(&out, "inline", 0) == 1 || error_set(err, ERR_BadValue, "'out.inline' can only be 1");
   }
-  for (bool more = bson_iter_init(&it, &out); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&out); bson_iter_next(&it);) {
     if (!read_out_field(j, bson_iter_key(&it), bson_iter_value(&it), err)) return false;
   }
   if (j->action && !strcmp(j->action, "replace") && doc_has(&out, "sharded"))

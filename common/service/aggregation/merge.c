@@ -34,20 +34,18 @@ static bool is_on(const char *const *on, size_t n_on, const char *path) {
 static bool makes_unique(const struct pipeline_output *o, const struct collation *c, const bson_t *index) {
   const struct collation *own;
   bson_t key;
-  bson_iter_t it;
   size_t n = 0;
   if (!collation_of(o->r->op->arena, index, &own, NULL) || !collation_same(own, c)) return false;
   if (!doc_doc(index, "key", &key) || doc_has(index, "partialFilterExpression")) return false;
-  for (bool more = bson_iter_init(&it, &key); more && bson_iter_next(&it); n++) {
+  for (bson_iter_t it = doc_iter(&key); bson_iter_next(&it); n++) {
     if (!is_on(o->w->on, o->w->n_on, bson_iter_key(&it))) return false;
   }
   return n == o->w->n_on && (doc_bool(index, "unique", false) || strcmp(doc_str(index, "name", ""), "_id_") == 0);
 }
 
 static bool has_unique_index(const struct merge *m, const struct target_state *target) {
-  bson_iter_t it;
   bson_t index;
-  for (bson_iter_init(&it, target->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(target->indexes); bson_iter_next(&it);) {
     iter_doc(&index, &it);
     if (makes_unique(m->o, m->collation, &index)) return true;
   }

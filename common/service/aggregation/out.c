@@ -58,10 +58,9 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
   struct bson_array indexes = {.bson = arena_bson(o->r->op->arena)};
   bson_t *body = arena_bson(o->r->op->arena), index;
-  bson_iter_t it;
   const bson_t *reply;
   if (x->original.kind == COLLECTION_TIME_SERIES && !drop_automatic_index(x, err)) return false;
-  for (bson_iter_init(&it, x->original.indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(x->original.indexes); bson_iter_next(&it);) {
     iter_doc(&index, &it);
     if (!strcmp(doc_str(&index, "name", ""), "_id_") || doc_has(&index, "clustered")) continue;
     // listIndexes omits the simple collation, and createIndexes would substitute the collection's default for it.

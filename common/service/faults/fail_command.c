@@ -29,9 +29,7 @@ static bool names_command(enum fail_point point, const bson_t *data, const struc
   // The commands that end a fault must keep working.
   if (!strcmp(c->name, "configureFailPoint")) return false;
   if (fails_all(data)) return strcmp(c->name, "shardletFault") != 0;
-  bson_t names;
-  bson_iter_t it;
-  for (bool more = doc_doc(data, "failCommands", &names) && bson_iter_init(&it, &names); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(data, "failCommands"); bson_iter_next(&it);) {
     const char *name = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : "";
     if (strcmp(name, c->name) == 0 || (c->alias != NULL && strcmp(name, c->alias) == 0)) return true;
   }

@@ -148,11 +148,10 @@ static bool check_data(enum fail_point point, const bson_t *data, struct error *
                                       "failInternalCommands",
                                       "failBeforeCommitExceptionCode",
                                       NULL};
-  bson_iter_t it;
   if (point != FAIL_failCommand && point != FAIL_failGetMoreAfterCursorCheckout &&
       point != FAIL_onPrimaryTransactionalWrite)
     return true;
-  for (bool more = bson_iter_init(&it, data); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(data); bson_iter_next(&it);) {
     const char *const *name = known;
     while (*name != NULL && strcmp(*name, bson_iter_key(&it)) != 0) name++;
     if (*name == NULL) return error_set(err, ERR_BadValue, "failCommand: data.%s is not supported", bson_iter_key(&it));

@@ -17,8 +17,7 @@ static bool unknown_field(const bson_iter_t *it, struct error *err) {
 // Each checks a value that is given and appends it in full; of an empty one, the default.
 
 static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, given); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(given); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "readOperations") != 0) return unknown_field(&it, err);
     if (!iter_is_number(&it)) return error_set(err, ERR_TypeMismatch, "'readOperations' must be a number");
     if (iter_i64(&it) < 0) return field_below(err, "readOperations", 0, iter_i64(&it));
@@ -29,10 +28,10 @@ static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
 
 // The expiry time is only stored. Images are a part of the Raft log, and they are removed with it.
 static bool take_change_streams(const bson_t *given, bson_t *out, struct error *err) {
-  bson_iter_t it, expiry;
+  bson_iter_t expiry;
   bson_t images;
   int64_t seconds = 0;
-  for (bool more = bson_iter_init(&it, given); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(given); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "preAndPostImages") != 0) return unknown_field(&it, err);
     iter_doc(&images, &it);
     seconds = doc_get(&images, "expireAfterSeconds", &expiry) && iter_is_number(&expiry) ? iter_i64(&expiry) : 0;
@@ -130,11 +129,9 @@ int64_t default_max_time_of(const bson_t *stored) {
 }
 
 static bool only_reads(const struct request *r) {
-  bson_t stages, stage;
-  bson_iter_t it;
+  bson_t stage;
   if (!command_is(r->command, TRAIT_DEFAULT_TIME_LIMIT)) return false;
-  for (bool more = doc_doc(r->body, "pipeline", &stages) && bson_iter_init(&it, &stages);
-       more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(r->body, "pipeline"); bson_iter_next(&it);) {
     iter_doc(&stage, &it);
     if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return false;
   }

@@ -283,9 +283,8 @@ bool parameters_get(const struct parameters *p, const struct request *r, bson_t 
   if (!doc_doc(r->body, r->name, &options) || !doc_bool(&options, "showDetails", false))
     return append_requested(p, r, reply, err);
   bson_t *values = arena_bson(r->op->arena), details;
-  bson_iter_t it;
   if (!append_requested(p, r, values, err)) return false;
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     const struct parameter *one = find(p, name);
     BSON_APPEND_DOCUMENT_BEGIN(reply, name, &details);

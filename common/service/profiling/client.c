@@ -36,9 +36,8 @@ void client_show_field(bson_t *to, const bson_iter_t *field, bool carried) {
 void client_show_command(bson_t *to, const char *name, const bson_t *command) {
   bool carried = secrets_carried_by(command);
   bson_t shown;
-  bson_iter_t it;
   BSON_APPEND_DOCUMENT_BEGIN(to, name, &shown);
-  for (bson_iter_init(&it, command); bson_iter_next(&it);) client_show_field(&shown, &it, carried);
+  for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) client_show_field(&shown, &it, carried);
   bson_append_document_end(to, &shown);
 }
 

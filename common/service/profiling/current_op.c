@@ -113,8 +113,7 @@ void current_op_append(struct loop *l, const char *host, bool internal,
 // {currentOp: 1, secs_running: {$gt: 3}}: fields that are no options are a filter.
 static const struct match *filter_of(struct request *r, struct error *err) {
   bson_t *filter = arena_bson(r->op->arena);
-  bson_iter_t it;
-  bson_iter_init(&it, r->body);
+  bson_iter_t it = doc_iter(r->body);
   (void)bson_iter_next(&it); // the command's name
   while (bson_iter_next(&it)) {
     const char *name = bson_iter_key(&it);
@@ -128,10 +127,8 @@ bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, str
   const struct match *filter = filter_of(r, err);
   if (!filter) return false;
   bson_t doc;
-  bson_iter_t it;
   struct bson_array list = BSON_ARRAY_BEGIN(reply, "inprog");
-  bson_iter_init(&it, array);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     if (!match_doc(filter, &doc)) continue;
     bson_array_add(&list, &doc);
@@ -149,11 +146,10 @@ void current_op_kill(struct request *r, int64_t id, bson_t *reply) {
 bool current_op_check_options(const bson_value_t *options, struct error *err) {
   static const char *const known[] = {"allUsers", "idleConnections", "idleCursors", "idleSessions",
                                       "localOps", "truncateOps",     "backtrace",   "targetAllNodes"};
-  bson_iter_t it;
   if (!value_is_doc(options))
     return error_set(err, ERR_TypeMismatch, "$currentOp options must be specified in an object, but found: %s",
                      type_name(options->value_type));
-  for (value_iter(options, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(options); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     size_t i = 0;
     while (i < sizeof known / sizeof *known && strcmp(known[i], name) != 0) i++;

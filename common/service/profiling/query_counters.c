@@ -58,10 +58,10 @@ static void count_stage(struct query_counters *c, const bson_iter_t *stage) {
 
 // Counts the pipeline in a field, or those in all fields if `field` is NULL.
 static void count_stages(struct query_counters *c, const bson_t *holder, const char *field) {
-  bson_iter_t it, element, stage;
-  for (bool more = bson_iter_init(&it, holder); more && bson_iter_next(&it);) {
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(holder); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_ARRAY(&it) || (field && strcmp(bson_iter_key(&it), field) != 0)) continue;
-    for (bool valid = bson_iter_recurse(&it, &element); valid && bson_iter_next(&element);)
+    for (bson_iter_t element = iter_children(&it); bson_iter_next(&element);)
       if (BSON_ITER_HOLDS_DOCUMENT(&element) && bson_iter_recurse(&element, &stage) && bson_iter_next(&stage))
         count_stage(c, &stage);
   }

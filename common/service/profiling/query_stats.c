@@ -252,12 +252,11 @@ static bool read_transform(const bson_t *transform, struct listing *l, struct er
 
 static bool read_argument(const bson_value_t *argument, struct listing *l, struct error *err) {
   bson_t options, transform;
-  bson_iter_t it;
   if (argument->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, ERR_FailedToParse, "$queryStats value must be an object. Found: %s",
                      type_name(argument->value_type));
   doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
-  for (bool more = bson_iter_init(&it, &options); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&options); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "transformIdentifiers") != 0)
       return error_set(err, ERR_IDLUnknownField, "BSON field '$queryStats.%s' is an unknown field.",
                        bson_iter_key(&it));

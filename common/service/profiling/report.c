@@ -75,11 +75,10 @@ static size_t field_size(const bson_iter_t *it) {
 // The request without what has no room, which is named in *truncated.
 static void append_command(const struct request *r, bson_t *attr, bson_t *truncated) {
   bson_t command;
-  bson_iter_t it;
   size_t size = 0;
   bool carried = secrets_carried_by(r->body);
   BSON_APPEND_DOCUMENT_BEGIN(attr, "command", &command);
-  for (bool more = bson_iter_init(&it, r->body); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(r->body); bson_iter_next(&it);) {
     if (size + field_size(&it) <= REPORT_COMMAND_BYTES) {
       size += field_size(&it);
       client_show_field(&command, &it, carried);
@@ -244,10 +243,9 @@ static void append_waits(const struct request *r, int64_t duration_ms, bson_t *a
 
 void report_log(const struct request *r, const bson_t *report) {
   bson_t attr = BSON_INITIALIZER, command;
-  bson_iter_t it;
   bool statement = doc_doc(report, "command", &command) && !doc_has(&command, r->name);
   BSON_APPEND_UTF8(&attr, "type", statement ? kind_of(r) : "command");
-  for (bool more = bson_iter_init(&it, report); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(report); bson_iter_next(&it);) {
     const char *name = name_in_log(bson_iter_key(&it));
     if (name) doc_append_iter(&attr, name, &it);
   }
@@ -305,9 +303,9 @@ static bool is_reported(const char *path) {
 
 bool report_check_filter(const bson_t *filter, struct error *err) {
   enum { NO_SUCH_FIELD = 4910200 };
-  bson_iter_t it, branch;
+  bson_iter_t branch;
   bson_t part;
-  for (bool more = bson_iter_init(&it, filter); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (is_reported(name)) continue;
     if (*name != '$' || !BSON_ITER_HOLDS_ARRAY(&it) || !bson_iter_recurse(&it, &branch))

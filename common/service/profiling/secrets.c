@@ -21,8 +21,7 @@ static bool is_among(const char *name, const char *const *names) {
 }
 
 bool secrets_carried_by(const bson_t *doc) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);)
     if (is_among(bson_iter_key(&it), carriers)) return true;
   return false;
 }
@@ -56,6 +55,5 @@ void secrets_append_field(bson_t *to, const bson_iter_t *field, bool carried) {
 
 void secrets_append_fields(bson_t *to, const bson_t *doc) {
   bool carried = secrets_carried_by(doc);
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) secrets_append_field(to, &it, carried);
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) secrets_append_field(to, &it, carried);
 }

@@ -29,9 +29,8 @@ static bool check_first_stage(const bson_t *command, struct error *err) {
 
 // Searches a pipeline, projection or sort at every depth for stages and operators that are outside the Stable API.
 static bool check_nested(const bson_t *doc, struct error *err) {
-  bson_iter_t it;
   bson_t child;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!check_stage_name(name, err)) return false;
     if (!strcmp(name, "$meta") && BSON_ITER_HOLDS_UTF8(&it) &&
@@ -47,12 +46,11 @@ static bool check_nested(const bson_t *doc, struct error *err) {
 }
 
 static bool check_indexes(const bson_t *indexes, struct error *err) {
-  bson_iter_t it, field;
-  bson_t index, key;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  bson_t index;
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
     iter_doc(&index, &it);
-    for (bool more = doc_doc(&index, "key", &key) && bson_iter_init(&field, &key); more && bson_iter_next(&field);)
+    for (bson_iter_t field = doc_children(&index, "key"); bson_iter_next(&field);)
       if (BSON_ITER_HOLDS_UTF8(&field) && !strcmp(bson_iter_utf8(&field, NULL), "text"))
         return error_set(err, ERR_APIStrictError, "text indexes cannot be created with apiStrict: true");
   }
@@ -60,9 +58,8 @@ static bool check_indexes(const bson_t *indexes, struct error *err) {
 }
 
 static bool check_contents(const struct command_definition *d, const bson_t *command, struct error *err) {
-  bson_iter_t it;
   bson_t child;
-  for (bson_iter_init(&it, command); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (d->unstable_fields && known_fields_contain(d->unstable_fields, name))
       return error_set(err, ERR_APIStrictError, "BSON field '%s.%s' is not allowed with apiStrict:true.", d->name,

@@ -17,8 +17,7 @@ void request_hide_secrets(struct request *r) {
   r->sent = r->body;
   if (!(flags & CMD_SECRET) && !(flags & CMD_OP_QUERY && doc_has(r->body, "speculativeAuthenticate"))) return;
   bson_t *shown = arena_bson(r->op->arena);
-  bson_iter_t it;
-  for (bson_iter_init(&it, r->body); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(r->body); bson_iter_next(&it);) {
     if (is_secret(bson_iter_key(&it)))
       BSON_APPEND_UTF8(shown, bson_iter_key(&it), "xxx");
     else

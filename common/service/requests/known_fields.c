@@ -81,9 +81,8 @@ bool field_below(struct error *err, const char *field, int64_t least, int64_t ac
 // The options of a cursor.
 static bool check_cursor(const bson_iter_t *at, struct error *err) {
   bson_t options;
-  bson_iter_t it;
   iter_doc(&options, at);
-  for (bool more = bson_iter_init(&it, &options); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&options); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "batchSize") != 0) {
       return error_set(err, ERR_IDLUnknownField, "BSON field 'cursor.%s' is an unknown field.", bson_iter_key(&it));
     }
@@ -171,9 +170,7 @@ bool known_fields_check_modify(const bson_t *body, struct error *err) {
 }
 
 static bool check_cursor_ids(const bson_t *body, struct error *err) {
-  bson_t ids;
-  bson_iter_t it;
-  for (bool more = doc_doc(body, "cursors", &ids) && bson_iter_init(&it, &ids); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_children(body, "cursors"); bson_iter_next(&it);)
     if (!BSON_ITER_HOLDS_INT64(&it)) return wrong_type("killCursors.cursors", &it, type_bit(BSON_TYPE_INT64), err);
   return true;
 }
@@ -193,8 +190,8 @@ static bool check_body(const struct command_definition *k, const bson_t *body, s
 
 // The form of an update's pipeline; what its stages say is judged with the statement.
 static bool check_pipeline(const bson_t *stages, struct error *err) {
-  bson_iter_t it, stage;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it);) {
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       return error_set(err, ERR_TypeMismatch, "Each element of the 'pipeline' array must be an object");
     }
@@ -210,8 +207,7 @@ static bool check_pipeline(const bson_t *stages, struct error *err) {
 }
 
 static bool check_array_filters(const bson_t *filters, struct error *err) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, filters); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filters); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it))
       return wrong_type("update.updates.arrayFilters", &it, type_bit(BSON_TYPE_DOCUMENT), err);
   }

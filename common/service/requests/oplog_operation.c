@@ -152,8 +152,7 @@ static bool parse_write(struct parser *p, struct oplog_operation *o, const bson_
 
 // An entry must not choose the session, the transaction or the shard version of its command.
 static bool check_no_generic_field(struct parser *p, const bson_t *command) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, command); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it);
     if (*field == '$' || known_field_is_generic(field))
       return error_set(p->err, ERR_InvalidOptions, "A command in applyOps cannot have the field '%s'", field);
@@ -172,11 +171,10 @@ static void add_index(struct parser *p, struct bson_array *indexes, const bson_t
 static void translate_indexes(struct parser *p, const bson_t *object, const bson_iter_t *first, bson_t *command) {
   struct bson_array indexes = {.bson = arena_bson(p->arena)};
   bson_t list, spec;
-  bson_iter_t it;
   if (!strcmp(bson_iter_key(first), "createIndexes")) {
     add_index(p, &indexes, object);
   } else if (doc_doc(object, "indexes", &list)) {
-    for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
       iter_doc(&spec, &it);
       add_index(p, &indexes, &spec);
     }

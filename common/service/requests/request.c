@@ -229,9 +229,8 @@ void request_detached(struct request *out, struct operation *op, void *daemon, c
 
 bool command_writes_output(const bson_t *command) {
   bson_t pipeline, stage;
-  bson_iter_t it;
   if (!doc_doc(command, "pipeline", &pipeline)) return doc_has(command, "out");
-  for (bson_iter_init(&it, &pipeline); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&pipeline); bson_iter_next(&it);) {
     iter_doc(&stage, &it);
     if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return true;
   }

@@ -29,8 +29,8 @@ static bool needs_images(const struct stream_spec *s, struct arena *a, bson_iter
 }
 
 static void add_conditions(const struct stream_spec *s, struct arena *a, const bson_iter_t *filter, bson_t *out) {
-  bson_iter_t it, each;
-  for (bool more = bson_iter_recurse(filter, &it); more && bson_iter_next(&it);) {
+  bson_iter_t each;
+  for (bson_iter_t it = iter_children(filter); bson_iter_next(&it);) {
     if (!needs_images(s, a, &it))
       doc_append_iter(out, NULL, &it);
     else if (strcmp(bson_iter_key(&it), "$and") == 0 && bson_iter_recurse(&it, &each))
@@ -94,8 +94,7 @@ static bool has_uuid(struct operation *op, struct lookup *l, const uint8_t uuid[
 // A value of the key may be a regular expression, or a document that looks like an operator.
 static const bson_t *filter_of_key(struct arena *a, const bson_t *key) {
   bson_t *filter = arena_bson(a), condition;
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     BSON_APPEND_DOCUMENT_BEGIN(filter, bson_iter_key(&it), &condition);
     doc_append_iter(&condition, "$eq", &it);
     bson_append_document_end(filter, &condition);
@@ -118,9 +117,8 @@ static const bson_t *find_by_key(struct operation *op, struct lookup *l, const b
 
 // Compares without a collation, as a shard key does. A missing field equals null.
 static bool has_key(const bson_t *doc, const bson_t *key) {
-  bson_iter_t it;
   bson_value_t v;
-  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (!path_get(doc, bson_iter_key(&it), &v)) v = value_null();
     if (value_compare(&v, bson_iter_value(&it)) != 0) return false;
   }
@@ -155,8 +153,7 @@ static const bson_t *look_up(struct operation *op, struct lookup *l, const bson_
 // fullDocument stands before ns.
 static const bson_t *with_document(struct arena *a, const bson_t *event, const bson_t *doc) {
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, event); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(event); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "ns") == 0 && doc)
       BSON_APPEND_DOCUMENT(out, "fullDocument", doc);
     else if (strcmp(bson_iter_key(&it), "ns") == 0)

@@ -181,8 +181,7 @@ static bool rounds(const bson_value_t *v) {
 }
 
 bool key_string_rounds(const bson_t *doc) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);)
     if (rounds(bson_iter_value(&it))) return true;
   return false;
 }

@@ -210,13 +210,12 @@ static bool has_passed(struct stream_output *o, const bson_t *token) {
 }
 
 void stream_output_describe(struct stream_output *o, const bson_t *batch, bson_t *cursor) {
-  bson_iter_t it;
   bson_t doc, id;
   const bson_t *token = NULL;
   if (o->drained && doc_doc(o->last, "_id", &id)) {
     token = &id; // the client's stages may have filtered the invalidate event out
   } else {
-    for (bool more = bson_iter_init(&it, batch); more && bson_iter_next(&it);) iter_doc(&doc, &it);
+    for (bson_iter_t it = doc_iter(batch); bson_iter_next(&it);) iter_doc(&doc, &it);
     // As on MongoDB, a driver's resume token equals the _id of the newest event if nothing has been logged since.
     if (!bson_empty(batch) && doc_doc(&doc, "_id", &id) && (!o->dry || o->ended || !has_passed(o, &id))) token = &id;
   }

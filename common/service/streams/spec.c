@@ -141,11 +141,10 @@ bool stream_spec_watches(const struct stream_spec *s, const char *ns) {
 
 // A $fill by a method is a window over all documents.
 static bool fills_by_method(const bson_iter_t *stage) {
-  bson_t spec, output, field;
-  bson_iter_t it;
+  bson_t spec, field;
   if (strcmp(bson_iter_key(stage), "$fill") != 0) return false;
   iter_doc(&spec, stage);
-  for (bool more = doc_doc(&spec, "output", &output) && bson_iter_init(&it, &output); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(&spec, "output"); bson_iter_next(&it);) {
     iter_doc(&field, &it);
     if (doc_has(&field, "method")) return true;
   }
@@ -196,7 +195,6 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
                        struct error *err) {
   enum { NOT_AN_OBJECT = 6188500 };
   bson_value_t argument;
-  bson_iter_t it;
   *out = (struct stream_spec){.start = place_before(0)};
   if (!stream_stage_of(stages, &argument)) return error_set(err, ERR_BadValue, "the pipeline has no %s", STAGE);
   if (argument.value_type != BSON_TYPE_DOCUMENT)
@@ -205,7 +203,7 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
   bson_t view;
   doc_view(&view, argument.value.v_doc.data, argument.value.v_doc.data_len);
   bson_t *doc = arena_bson(a);
-  for (bson_iter_init(&it, &view); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&view); bson_iter_next(&it);) {
     if (!check_field(&it, err)) return false;
     if (!BSON_ITER_HOLDS_NULL(&it)) doc_append_iter(doc, NULL, &it);
   }

@@ -25,9 +25,8 @@ static int by_size(const void *a, const void *b) {
 
 static size_t collect(struct arena *a, const bson_t *event, struct field **out) {
   struct field *list = *out = arena_alloc(a, (bson_count_keys(event) + 1) * sizeof *list);
-  bson_iter_t it;
   size_t n = 0;
-  for (bson_iter_init(&it, event); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(event); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "_id") == 0) continue;
     list[n] = (struct field){.at = it, .bytes = it.next_off - it.off, .place = n};
     n++;

@@ -57,11 +57,10 @@ static bool check_log_reaches(const struct store *s, struct db *d, struct error 
 static void read_manifest(struct store *s) {
   struct key blob = db_meta_blob(&s->catalog, "manifest");
   bson_t manifest, row;
-  bson_iter_t it;
   s->pairing.manifest = map_new();
   if (!blob.data || !doc_validate(blob.data, blob.len, NULL)) return;
   doc_view(&manifest, blob.data, blob.len);
-  for (bson_iter_init(&it, &manifest); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&manifest); bson_iter_next(&it);) {
     struct manifest_row *r = object_new(sizeof *r);
     iter_doc(&row, &it);
     *r = (struct manifest_row){(uint64_t)doc_i64(&row, "a", 0), (uint64_t)doc_i64(&row, "i", 0)};

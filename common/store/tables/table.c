@@ -193,11 +193,9 @@ void table_define(struct table *t, const bson_t *definitions) {
   clear_definitions(t);
   (void)doc_uuid(definitions, "u", t->uuid);
   t->own_id = doc_bool(definitions, "ownId", false);
-  bson_t key, rows;
+  bson_t key;
   t->shard_key = doc_doc(definitions, "sk", &key) ? bson_copy(&key) : bson_new();
-  bson_iter_t it;
-  if (!doc_doc(definitions, "x", &rows) || !bson_iter_init(&it, &rows)) return;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(definitions, "x"); bson_iter_next(&it);) {
     bson_t row;
     iter_doc(&row, &it);
     read_index(t, &row);

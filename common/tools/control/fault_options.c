@@ -149,14 +149,13 @@ static bool check_combination(const struct reader *r) {
 
 bson_t *fault_options_read(struct arena *a, const char *name, const bson_t *fields, struct error *err) {
   struct reader r = {.arena = a, .name = name, .out = arena_bson(a), .err = err};
-  bson_iter_t it;
   for (size_t i = 0; i < sizeof requests / sizeof *requests; i++)
     if (!strcmp(name, requests[i].name)) r.fields = requests[i].fields;
   if (!r.fields) {
     (void)error_set(err, ERR_BadValue, "unknown action '%s'", name);
     return NULL;
   }
-  for (bool valid = bson_iter_init(&it, fields); valid && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(fields); bson_iter_next(&it);)
     if (!read_field(&r, &it)) return NULL;
   return check_combination(&r) ? r.out : NULL;
 }

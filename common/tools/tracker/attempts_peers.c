@@ -43,14 +43,13 @@ bool attempt_share(struct request *r, const struct attempt *x) {
 bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err) {
   struct tracker *t = process_tracker;
   uint8_t lsid[16];
-  bson_iter_t it;
   bson_t doc;
   if (!read_session(r, lsid, err)) return false;
   struct attempt *x = attempts_begin(t, lsid, doc_i64(r->body, "number", 0), doc_i64(r->body, "began", 0));
   x->failed = true;
   x->conflicted = doc_bool(r->body, "conflicted", false);
   bson_strncpy(x->victim.token, doc_str(r->body, "token", ""), sizeof x->victim.token);
-  for (bson_iter_init(&it, part_at(r->op->arena, r->body, "steps")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "steps")); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     int64_t method = doc_i64(&doc, "method", -1);
     if (method < METHOD_FIND || method > METHOD_FIND_AND_MODIFY) continue;
@@ -73,9 +72,8 @@ void attempt_query_changes(struct request *r, struct attempt *x) {
   size_t n;
   if (!tracker_call_routers(r, body, &replies, &n)) return;
   for (size_t i = 0; i < n; i++) {
-    bson_iter_t it;
     if (replies[i].reply == NULL) continue;
-    bson_iter_init(&it, part_at(r->op->arena, replies[i].reply, "changed"));
+    bson_iter_t it = doc_iter(part_at(r->op->arena, replies[i].reply, "changed"));
     for (size_t k = 0; k < x->n && bson_iter_next(&it); k++) x->steps[k].saw_change |= bson_iter_as_bool(&it);
   }
 }
@@ -85,9 +83,8 @@ bool run_changed_steps(struct request *r, bson_t *reply, struct error *err) {
   int64_t began_us = doc_i64(r->body, "began", 0);
   bson_t *changed = arena_bson(r->op->arena), doc;
   uint8_t lsid[16];
-  bson_iter_t it;
   if (!read_session(r, lsid, err)) return false;
-  for (bson_iter_init(&it, part_at(r->op->arena, r->body, "steps")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "steps")); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     bool was_changed = was_changed_by_others(process_tracker, lsid, doc_str(&doc, "ns", ""), began_us);
     BSON_APPEND_BOOL(changed, bson_iter_key(&it), was_changed);

@@ -63,8 +63,7 @@ void fault_history_clear(struct fault_history *h) {
 static void export_events(const struct fault_history *h, bson_t *reply) {
   struct bson_array events = BSON_ARRAY_BEGIN(reply, "events");
   bson_t stored, one;
-  bson_iter_t it;
-  for (bson_iter_init(&it, h->events.bson); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(h->events.bson); bson_iter_next(&it);) {
     enum fault_outcome outcome = h->outcomes[events.n];
     iter_doc(&stored, &it);
     bson_array_begin_doc(&events, &one);
@@ -119,14 +118,14 @@ struct merged {
 // Reads the fields that a daemon's export and a report's `chaos` have in common.
 static void merge_common_fields(struct arena *a, struct merged *m, const bson_t *doc, const bson_t *counts) {
   const bson_t *spared = part_at(a, doc, "sparedTransactions");
-  bson_t events, one;
-  bson_iter_t it, at;
+  bson_t one;
+  bson_iter_t at;
   m->errors += doc_i64(doc, "errors", 0);
   m->unfinished += doc_i64(doc, "unfinished", 0);
   for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(counts, fault_kinds[k].counter, 0);
   for (size_t i = 0; i < SPARING_REASONS; i++) m->spared_transactions[i] += doc_i64(spared, sparing_names[i], 0);
   missed_faults_merge(a, &m->missed, doc);
-  for (bool any = doc_doc(doc, "events", &events) && bson_iter_init(&it, &events); any && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(doc, "events"); bson_iter_next(&it);) {
     iter_doc(&one, &it);
     m->events = array_grow(m->events, &m->cap, m->n + 1, sizeof *m->events);
     m->events[m->n] =

@@ -68,7 +68,6 @@ static const char *path_read_by(const char *text) {
 
 // The depth of the recursion is bounded by DOC_MAX_DEPTH.
 static bool reads_overwritten(const struct written_paths *w, const bson_iter_t *expression) {
-  bson_iter_t it;
   bson_t argument;
   if (is_stage(expression, "$literal")) return false;
   iter_doc(&argument, expression);
@@ -77,16 +76,16 @@ static bool reads_overwritten(const struct written_paths *w, const bson_iter_t *
     const char *path = path_read_by(bson_iter_utf8(expression, NULL));
     return path && is_overwritten(w, path);
   }
-  for (bool nested = bson_iter_recurse(expression, &it); nested && bson_iter_next(&it);)
+  for (bson_iter_t it = iter_children(expression); bson_iter_next(&it);)
     if (reads_overwritten(w, &it)) return true;
   return false;
 }
 
 static bool pipeline_feeds_itself(const bson_t *stages) {
   struct written_paths all = {0}, so_far = {0};
-  bson_iter_t it, stage;
-  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);) add_writes(&all, &stage);
-  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage);) add_writes(&all, &stage);
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage);) {
     all.earlier = so_far.n;
     if (reads_overwritten(&all, &stage)) return true;
     add_writes(&so_far, &stage);
@@ -97,11 +96,10 @@ static bool pipeline_feeds_itself(const bson_t *stages) {
 // Returns whether the update certainly changes a value that its filter requires, as in {done: false} with
 // {$set: {done: true}}. A dry run cannot show this, because other clients may have added matching documents.
 static bool disarms_its_filter(const struct statement *s) {
-  bson_iter_t it;
   bson_value_t required;
   bool certain;
   size_t fields = 0;
-  for (bson_iter_init(&it, s->filter); bson_iter_next(&it) && fields++ < MAX_WRITTEN_PATHS;) {
+  for (bson_iter_t it = doc_iter(s->filter); bson_iter_next(&it) && fields++ < MAX_WRITTEN_PATHS;) {
     const char *path = bson_iter_key(&it);
     if (filter_equality(s->filter, path, &required) && statement_may_change(s, path, &certain) && certain) return true;
   }
@@ -123,9 +121,8 @@ static bool feeds_itself(const struct statement *s) {
 // --- the dry run ---
 
 static bool would_modify(const bson_t *explained) {
-  bson_iter_t it;
   bson_t inner;
-  for (bson_iter_init(&it, explained); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(explained); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "command") == 0) continue; // it has the application's own field names
     if (strcmp(bson_iter_key(&it), "nWouldModify") == 0 && iter_is_number(&it) && iter_i64(&it) > 0) return true;
     iter_doc(&inner, &it);

@@ -164,9 +164,8 @@ struct import {
 static void import_each(struct import *x, const bson_t *from, const char *field,
                         void (*fn)(struct import *x, const bson_t *doc)) {
   bson_t list, doc;
-  bson_iter_t it;
   if (!doc_doc(from, field, &list)) return;
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     fn(x, &doc);
   }
@@ -189,9 +188,8 @@ static void add_counters(void *record, const size_t *offsets, const bson_t *doc)
 
 static void add_names(struct records *all, struct names *names, const bson_t *doc, const char *field) {
   bson_t list;
-  bson_iter_t it;
   if (!doc_doc(doc, field, &list)) return;
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) records_add_name(all, names, bson_iter_utf8(&it, NULL));
   }
 }

@@ -63,9 +63,8 @@ static void add_name(struct field_names *f, const char *name) {
 }
 
 static void add_names_of(struct field_names *f, const bson_t *filter) {
-  bson_iter_t it;
   bson_t branch;
-  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!strcmp(name, "$and") || !strcmp(name, "$or") || !strcmp(name, "$nor")) {
       for (struct array_reader branches = array_at(filter, name); array_next_doc(&branches, &branch);)
@@ -145,11 +144,10 @@ static bool drop_oldest(void *cursors, const void *key, size_t len, void *value)
 
 void work_follow_cursors(struct work_table *t, const struct request *r, struct work_kind *k, const bson_t *reply) {
   int64_t id = cursor_id_of_reply(reply);
-  bson_iter_t it;
   if (command_counter(r->command) == COUNTER_GETMORE) {
     if (!id) forget_cursor(t, doc_i64(r->body, r->name, 0));
   } else if (is_command(r, "killCursors")) {
-    for (bson_iter_init(&it, part_at(r->op->arena, r->body, "cursors")); bson_iter_next(&it);)
+    for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "cursors")); bson_iter_next(&it);)
       forget_cursor(t, iter_i64(&it));
   } else if (id) {
     // A cursor can end without a request, so a full map loses its oldest entry.

@@ -20,8 +20,7 @@ static const bson_t *array_or_empty(struct arena *a, const bson_t *doc, const ch
 
 static unsigned kinds_mask(const bson_t *names) {
   unsigned mask = 0;
-  bson_iter_t it;
-  for (bson_iter_init(&it, names); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(names); bson_iter_next(&it);) {
     enum finding_kind kind;
     if (BSON_ITER_HOLDS_UTF8(&it) && finding_kind_parse(bson_iter_utf8(&it, NULL), &kind)) mask |= 1U << kind;
   }
@@ -30,8 +29,7 @@ static unsigned kinds_mask(const bson_t *names) {
 
 static struct map *set_of(struct arena *a, const bson_t *strings) {
   struct map *set = map_in_arena(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, strings); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(strings); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) map_puts(set, bson_iter_utf8(&it, NULL), set);
   }
   return set;
@@ -69,8 +67,7 @@ void testing_settings_apply(struct tracker *t, const bson_t *doc) {
 }
 
 bool testing_chaos_includes(const struct testing_settings *s, const char *kind) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, s->chaos); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(s->chaos); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it) && strcmp(bson_iter_utf8(&it, NULL), kind) == 0) return true;
   }
   return false;
@@ -158,7 +155,6 @@ static const struct setting {
 static bool check_setting(struct arena *a, const struct setting *s, bson_iter_t *given, struct error *err) {
   int64_t number;
   bson_t elements;
-  bson_iter_t it;
   if (s->type == BSON_TYPE_BOOL) return BSON_ITER_HOLDS_BOOL(given) || wrong_type(s->name, "a boolean", err);
   if (s->type == BSON_TYPE_UTF8) return BSON_ITER_HOLDS_UTF8(given) || wrong_type(s->name, "a string", err);
   if (s->type == BSON_TYPE_INT64)
@@ -166,7 +162,7 @@ static bool check_setting(struct arena *a, const struct setting *s, bson_iter_t 
   if (!BSON_ITER_HOLDS_ARRAY(given)) return wrong_type(s->name, "an array", err);
   iter_doc(&elements, given);
   if (bson_count_keys(&elements) > MAX_RULES) return wrong_type(s->name, "an array of at most 10,000 elements", err);
-  for (bson_iter_init(&it, &elements); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&elements); bson_iter_next(&it);) {
     if (!s->check_element(a, &it, err)) return false;
   }
   return true;

@@ -316,7 +316,6 @@ static void import_reader(struct records *all, const bson_t *doc) {
 
 void stale_reads_import(struct records *all, const bson_t *exported) {
   bson_t doc, readers, reader;
-  bson_iter_t it;
   size_t n;
   if (!doc_doc(exported, "accesses", &doc) || !doc_doc(&doc, "readers", &readers)) return;
   struct access_log *log = log_of(all);
@@ -327,7 +326,7 @@ void stale_reads_import(struct records *all, const bson_t *exported) {
     log->runs = arena_grow(all->arena, log->runs, log->n_runs, &log->runs_capacity, sizeof *log->runs);
     log->runs[log->n_runs++] = runs[i];
   }
-  for (bson_iter_init(&it, &readers); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&readers); bson_iter_next(&it);) {
     iter_doc(&reader, &it);
     import_reader(all, &reader);
   }

@@ -73,10 +73,10 @@ bool stream_faults_interrupt(struct injector *in, const struct request *r, struc
 // The options of $changeStream do not count, because a resumption changes them.
 static uint64_t pipeline_hash(const struct request *r, const char *ns) {
   struct buf shape __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it, stage;
+  bson_iter_t stage;
   bson_t filter;
   buf_printf(&shape, "%s", ns);
-  for (bson_iter_init(&it, part_at(r->op->arena, r->body, "pipeline"));
+  for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "pipeline"));
        bson_iter_next(&it) && first_field(&it, &stage);) {
     buf_printf(&shape, "%s", bson_iter_key(&stage));
     iter_doc(&filter, &stage);
@@ -168,14 +168,13 @@ static void see_aggregate(struct injector *in, const struct request *r, const bs
 
 void stream_faults_finish(struct injector *in, const struct request *r, const bson_t *reply) {
   struct followed_stream *s = stream_of(in, r);
-  bson_iter_t it;
   if (s) {
     s->has_delivered |= !bson_empty(part_at(r->op->arena, reply, "cursor.nextBatch"));
     if (s->failed_after_event || !cursor_id_of_reply(reply)) forget(in, s->cursor_id);
   } else if (is_command(r, "aggregate")) {
     see_aggregate(in, r, reply);
   } else if (is_command(r, "killCursors")) {
-    for (bson_iter_init(&it, part_at(r->op->arena, reply, "cursorsKilled")); bson_iter_next(&it);)
+    for (bson_iter_t it = doc_iter(part_at(r->op->arena, reply, "cursorsKilled")); bson_iter_next(&it);)
       forget(in, iter_i64(&it));
   }
 }

@@ -67,8 +67,7 @@ void process_records_reply(struct fleet *f, const bson_t *request, bson_t *reply
   struct bson_array rows = BSON_ARRAY_BEGIN(reply, "daemons");
   for (const struct member *m = f->members; m < f->members + f->n; m++) {
     struct bson_array row = BSON_ARRAY_BEGIN(rows.bson, bson_array_next_key(&rows));
-    bson_iter_t it;
-    for (bool valid = bson_iter_init(&it, m->recorded); valid && bson_iter_next(&it);) bson_array_add_iter(&row, &it);
+    for (bson_iter_t it = doc_iter(m->recorded); bson_iter_next(&it);) bson_array_add_iter(&row, &it);
     bson_array_end(rows.bson, &row);
   }
   bson_array_end(reply, &rows);

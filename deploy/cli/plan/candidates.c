@@ -154,8 +154,7 @@ static void propose_from_queries(struct study *s) {
 static void propose_from_index(struct study *s, const bson_t *spec) {
   bool is_unique = doc_bool(spec, "unique", false);
   bson_t *pattern = arena_bson(s->arena);
-  bson_iter_t it;
-  bson_iter_init(&it, part_at(s->arena, spec, "key"));
+  bson_iter_t it = doc_iter(part_at(s->arena, spec, "key"));
   for (size_t n = 0; (is_unique || (n < 2 && s->n_proposals < MAX_PROPOSALS)) && bson_iter_next(&it); n++) {
     const char *path = bson_iter_key(&it);
     if (BSON_ITER_HOLDS_UTF8(&it) && strcmp(bson_iter_utf8(&it, NULL), "hashed") != 0) return; // text or geospatial
@@ -168,9 +167,8 @@ static void propose_from_index(struct study *s, const bson_t *spec) {
 }
 
 static void propose_from_indexes(struct study *s, bool unique) {
-  bson_iter_t it;
   bson_t spec;
-  for (bson_iter_init(&it, s->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (doc_bool(&spec, "unique", false) == unique) propose_from_index(s, &spec);
   }

@@ -10,8 +10,7 @@
 // MongoDB stores the key of a time series collection with the field names of its buckets.
 static const bson_t *key_of_measurements(struct arena *a, const bson_t *key, const bson_t *fields) {
   bson_t *translated = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     if (path_starts_with(path, "meta"))
       path = arena_printf(a, "%s%s", doc_str(fields, "metaField", "meta"), path + strlen("meta"));

@@ -20,9 +20,8 @@ static const char *find_arrays(const struct study *s, const struct proposal *p) 
 
 // An index that starts with a field that is unique already would enforce nothing.
 static bool has_unique_field(const struct study *s, const struct proposal *p) {
-  bson_iter_t it;
   bson_t spec;
-  for (bson_iter_init(&it, s->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (key_is_unique_by_index(&p->key, &spec) && key_allows_index(&p->key, &spec)) return true;
   }
@@ -34,7 +33,6 @@ static const char *change_of_index(const struct study *s, const struct proposal 
   const bson_t *pattern = part_at(a, spec, "key");
   const char *index = pattern_text(a, pattern), *scope = NULL;
   bson_t *replacement = arena_bson(a);
-  bson_iter_t it;
   if (has_unique_field(s, p))
     return arena_printf(a, "Make the index %s non-unique, and enforce its uniqueness in a separate collection.", index);
   for (size_t i = 0; i < p->key.n; i++) {
@@ -42,7 +40,7 @@ static const char *change_of_index(const struct study *s, const struct proposal 
     BSON_APPEND_INT32(replacement, path, 1);
     if (!doc_has(pattern, path)) scope = scope ? arena_printf(a, "%s and %s", scope, path) : path;
   }
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (!doc_has(replacement, bson_iter_key(&it))) doc_append_iter(replacement, NULL, &it);
   }
   const char *text =
@@ -60,10 +58,9 @@ static bool needs_simple_id_index(const struct study *s, const struct proposal *
 void find_obstacles(const struct study *s, const struct proposal *p, struct candidate *c) {
   struct arena *a = s->arena;
   const char **conflict = &c->problems[PROBLEM_UNIQUE_INDEX];
-  bson_iter_t it;
   bson_t spec;
   c->problems[PROBLEM_ARRAY_KEY] = find_arrays(s, p);
-  for (bson_iter_init(&it, s->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (key_allows_index(&p->key, &spec)) continue;
     const bson_t *pattern = part_at(a, &spec, "key");
@@ -94,8 +91,7 @@ static const struct restriction distinct = {"distinct-in-transaction",
                                             "Replace distinct in transactions with $group."};
 
 static bool writes_key(const bson_t *written, const struct shard_key *key) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, written); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(written); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     for (size_t i = 0; i < key->n; i++) {
       if (path_starts_with(key->paths[i], path) || path_starts_with(path, key->paths[i])) return true;

@@ -74,12 +74,11 @@ static void explain_choice(struct arena *a, const char **text, const struct coll
 }
 
 static void explain_rejection(struct arena *a, const char **text, const struct collection_plan *c) {
-  bson_iter_t it;
   bson_t spec;
   add_sentence(a, text,
                "MongoDB rejects every candidate. A shard key must be a prefix of each unique index and must "
                "contain no array.");
-  for (bson_iter_init(&it, c->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(c->indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (doc_bool(&spec, "unique", false))
       add_sentence(a, text, "The index %s is unique%s.", pattern_text(a, part_at(a, &spec, "key")),

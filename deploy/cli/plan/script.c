@@ -22,8 +22,7 @@ static bool is_identifier(const char *name) {
 
 // An object moves its integer names to the front, and JavaScript or the driver gives some other names a meaning.
 static bool needs_map(const bson_t *doc) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!name[strspn(name, "0123456789")] || !strcmp(name, "__proto__") || !strcmp(name, "_bsontype")) return true;
   }
@@ -32,14 +31,13 @@ static bool needs_map(const bson_t *doc) {
 
 // The commands contain only documents, arrays, strings, booleans and integers.
 static void add_value(struct buf *out, const bson_iter_t *it) {
-  bson_iter_t element;
   bson_t inner;
   iter_doc(&inner, it);
   if (BSON_ITER_HOLDS_DOCUMENT(it)) {
     add_document(out, &inner);
   } else if (BSON_ITER_HOLDS_ARRAY(it)) {
     buf_printf(out, "[");
-    bson_iter_init(&element, &inner);
+    bson_iter_t element = doc_iter(&inner);
     for (const char *comma = ""; bson_iter_next(&element); comma = ", ") {
       buf_printf(out, "%s", comma);
       add_value(out, &element);
@@ -56,9 +54,8 @@ static void add_value(struct buf *out, const bson_iter_t *it) {
 
 static void add_document(struct buf *out, const bson_t *doc) {
   bool is_map = needs_map(doc);
-  bson_iter_t it;
   buf_printf(out, is_map ? "new Map([" : "{");
-  bson_iter_init(&it, doc);
+  bson_iter_t it = doc_iter(doc);
   for (const char *comma = ""; bson_iter_next(&it); comma = ", ") {
     buf_printf(out, "%s%s", comma, is_map ? "[" : "");
     if (!is_map && is_identifier(bson_iter_key(&it)))

@@ -71,9 +71,8 @@ struct existing_indexes {
 
 static struct existing_indexes find_indexes(struct arena *a, const struct collection_plan *c, const bson_t *key) {
   struct existing_indexes found = {0};
-  bson_iter_t it;
   bson_t index;
-  for (bson_iter_init(&it, c->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(c->indexes); bson_iter_next(&it);) {
     iter_doc(&index, &it);
     if (!can_support(a, &index, key)) continue;
     const char *name = doc_str(&index, "name", "");
@@ -94,9 +93,8 @@ bool has_supporting_index(const struct collection_plan *c, const bson_t *key) {
 }
 
 static bool has_index_named(const struct collection_plan *c, const char *name) {
-  bson_iter_t it;
   bson_t index;
-  for (bson_iter_init(&it, c->indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(c->indexes); bson_iter_next(&it);) {
     iter_doc(&index, &it);
     if (!strcmp(doc_str(&index, "name", ""), name)) return true;
   }
@@ -106,8 +104,7 @@ static bool has_index_named(const struct collection_plan *c, const char *name) {
 // A partial, sparse or collated index can have the default name, and an application may create such an index later.
 static const char *free_index_name(struct arena *a, const struct collection_plan *c, const bson_t *key) {
   const char *name = "";
-  bson_iter_t it;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     const char *kind = BSON_ITER_HOLDS_UTF8(&it) ? "hashed" : "1";
     name = arena_printf(a, "%s%s%s_%s", name, *name ? "_" : "", bson_iter_key(&it), kind);
   }

@@ -37,8 +37,7 @@ static const char *replaced(struct arena *a, const char *text, char from, char t
 
 static const bson_t *with_dollars(struct arena *a, const bson_t *doc) {
   bson_t *copy = arena_bson(a), inner;
-  bson_iter_t it;
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = replaced(a, bson_iter_key(&it), HIDDEN_DOLLAR, '$');
     iter_doc(&inner, &it);
     if (BSON_ITER_HOLDS_UTF8(&it))

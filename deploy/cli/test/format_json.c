@@ -81,9 +81,7 @@ static void append_findings(const struct report *r, bson_t *doc) {
 
 void format_json(const struct report *r, struct buf *out) {
   bson_t *doc = arena_bson(r->arena);
-  bson_iter_t it;
-  (void)bson_iter_init(&it, r->source);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(r->source); bson_iter_next(&it);) {
     if (!strcmp(bson_iter_key(&it), "findings"))
       append_findings(r, doc);
     else

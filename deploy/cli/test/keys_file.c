@@ -90,12 +90,11 @@ static bool read_existing(struct arena *a, const struct output_file *file, struc
 static void add_rule(struct buf *out, const char *pattern, const bson_t *key) {
   enum { MAX_SIMPLE_KEY = 1000 }; // YAML requires "? " before a longer name
   __attribute__((cleanup(buf_cleanup))) struct buf name = {0};
-  bson_iter_t it;
   text_add_quoted(&name, pattern);
   buf_printf(out, name.len > MAX_SIMPLE_KEY ? "  ? %s\n  : " : "  %s: ", buf_str(&name));
   buf_printf(out, key ? "{" : "false\n");
   if (!key) return;
-  (void)bson_iter_init(&it, key);
+  bson_iter_t it = doc_iter(key);
   for (const char *separator = ""; bson_iter_next(&it); separator = ", ") {
     buf_clear(&name);
     text_add_quoted(&name, bson_iter_key(&it));

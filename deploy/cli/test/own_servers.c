@@ -82,7 +82,6 @@ static const char *argument(int argc, char **argv, const char *name, const char 
 static bool read_settings(struct test_cluster *c, int argc, char **argv, struct error *err) {
   struct arena *a = c->arena;
   size_t len;
-  bson_iter_t it;
   const char *data = file_contents(a, arena_printf(a, "%s/%s", c->run, settings_file), &len);
   if (!data || !doc_validate((const uint8_t *)data, len, err))
     return error_set(err, ERR_BadValue, OWN_SERVER_PROGRAM " works only inside of 'shardlet test'.");
@@ -100,7 +99,7 @@ static bool read_settings(struct test_cluster *c, int argc, char **argv, struct 
                          !strncmp(argv[i + 1], "enableTestCommands=", strlen("enableTestCommands="));
     if (enables_tests) options_set(c->options, "setParameter", argv[i + 1]);
   }
-  for (bson_iter_init(&it, part_at(a, settings, "options")); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(part_at(a, settings, "options")); bson_iter_next(&it);)
     options_set(c->options, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
   options_set(c->options, "port", "0");
   options_set(c->options, "routerPort", argument(argc, argv, "--port", "27017"));

@@ -56,10 +56,9 @@ static bool list_collections(struct operation *op, struct reset *x, const char *
                           "$ne", "view", "}", "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   const bson_t *reply = own_command(op, x->rt, db, body, err);
   struct names *all = &x->namespaces;
-  bson_iter_t it;
   bson_t entry;
   if (reply == NULL) return false;
-  for (bson_iter_init(&it, part_at(op->arena, reply, "cursor.firstBatch")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(op->arena, reply, "cursor.firstBatch")); bson_iter_next(&it);) {
     iter_doc(&entry, &it);
     const char *name = doc_str(&entry, "name", "");
     if (strncmp(name, "system.", strlen("system.")) == 0) continue;

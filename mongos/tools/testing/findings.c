@@ -14,9 +14,8 @@ static bool has_text(const bson_t *shape, const char *text) {
 }
 
 static bool mentions(const bson_t *shape, const char *path) {
-  bson_iter_t it;
   bson_t nested;
-  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     iter_doc(&nested, &it);
     bool is_branch = name[0] == '$' || name[strspn(name, "0123456789")] == '\0';

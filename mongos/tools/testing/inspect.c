@@ -30,9 +30,8 @@ const bson_t *collection_indexes(struct operation *op, struct router *rt, const 
 }
 
 const bson_t *index_named(struct arena *a, const bson_t *indexes, const char *name) {
-  bson_iter_t it;
   bson_t spec;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (strcmp(doc_str(&spec, "name", ""), name) == 0) return doc_copy(a, &spec);
   }
@@ -40,9 +39,8 @@ const bson_t *index_named(struct arena *a, const bson_t *indexes, const char *na
 }
 
 const bson_t *index_on(struct arena *a, const bson_t *indexes, const bson_t *pattern) {
-  bson_iter_t it;
   bson_t spec, key;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (doc_doc(&spec, "key", &key) && doc_compare(&key, pattern) == 0) return doc_copy(a, &spec);
   }

@@ -13,8 +13,7 @@
 
 const char *default_index_name(struct arena *a, const bson_t *key) {
   const char *name = "";
-  bson_iter_t it;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     name = arena_printf(a, "%s%s%s_%s", name, name[0] != '\0' ? "_" : "", bson_iter_key(&it),
                         BSON_ITER_HOLDS_UTF8(&it) ? "hashed" : "1");
   }
@@ -30,8 +29,7 @@ bool key_index_create(struct request *r, const char *ns, const bson_t *key, cons
 }
 
 static bool is_plain(struct arena *a, const bson_t *spec, const bson_t *key) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it);
     bool is_option = strcmp(field, "key") != 0 && strcmp(field, "name") != 0 && strcmp(field, "v") != 0 &&
                      strcmp(field, "background") != 0;
@@ -41,9 +39,8 @@ static bool is_plain(struct arena *a, const bson_t *spec, const bson_t *key) {
 }
 
 static bool has_index(struct arena *a, const bson_t *indexes, const bson_t *key, bool plain) {
-  bson_iter_t it;
   bson_t spec, fields;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (doc_doc(&spec, "key", &fields) && shard_key_equal_patterns(&fields, key) && is_plain(a, &spec, key) == plain)
       return true;

@@ -105,9 +105,9 @@ static bool id_may_be_array(const struct query *q) {
 static bool read_pipeline(struct query *q) {
   static const char neutral[] = " $match $project $addFields $set $unset $group $lookup $replaceRoot $replaceWith ";
   struct arena *a = q->r->op->arena;
-  bson_iter_t it, stage;
+  bson_iter_t stage;
   bson_t spec;
-  for (bson_iter_init(&it, part_at(a, q->body, "pipeline")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(a, q->body, "pipeline")); bson_iter_next(&it);) {
     if (!first_field(&it, &stage)) return false;
     const char *name = bson_iter_key(&stage);
     iter_doc(&spec, &stage);
@@ -160,9 +160,9 @@ static void add_stage(struct bson_array *stages, bson_t *stage) {
 static const bson_t *extended_pipeline(const struct query *q, bool wraps_id) {
   struct arena *a = q->r->op->arena;
   struct bson_array out = {.bson = arena_bson(a)};
-  bson_iter_t it, name;
+  bson_iter_t name;
   bson_t stage;
-  for (bson_iter_init(&it, part_at(a, q->r->body, "pipeline")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(a, q->r->body, "pipeline")); bson_iter_next(&it);) {
     iter_doc(&stage, &it);
     if (!first_field(&it, &name) || strcmp(bson_iter_key(&name), "$sort") != 0 || bson_count_keys(&stage) != 1) {
       bson_array_add(&out, &stage);
@@ -210,11 +210,10 @@ void order_admit(struct request *r) {
 // Documents that sort by an array or by metadata are never taken for a tie.
 static bool are_tied(const bson_t *sort, const bson_value_t *a, const bson_value_t *b) {
   bson_t first, second;
-  bson_iter_t it;
   if (sort == NULL) return true;
   doc_view(&first, a->value.v_doc.data, a->value.v_doc.data_len);
   doc_view(&second, b->value.v_doc.data, b->value.v_doc.data_len);
-  for (bson_iter_init(&it, sort); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(sort); bson_iter_next(&it);) {
     bson_value_t x, y;
     bool x_array = false, y_array = false;
     if (!path_get_single(&first, bson_iter_key(&it), &x, &x_array)) x = value_null();
@@ -229,8 +228,7 @@ static const bson_t *shuffled(const struct query *q, const bson_t *batch, size_t
   struct arena *a = q->r->op->arena;
   bson_value_t *docs = arena_alloc(a, n * sizeof *docs);
   uint64_t state = (uint64_t)order_seed();
-  bson_iter_t it;
-  bson_iter_init(&it, batch);
+  bson_iter_t it = doc_iter(batch);
   for (size_t i = 0, run = 0; i < n && bson_iter_next(&it); i++) {
     bson_value_t doc = docs[i] = *bson_iter_value(&it);
     if (!are_tied(q->sort, &docs[run], &doc)) run = i;

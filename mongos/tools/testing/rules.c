@@ -123,10 +123,9 @@ static const bson_t *conflicting_index(struct arena *a, const bson_t *indexes, c
                                        const bson_t *default_collation) {
   struct shard_key key;
   struct error ignored;
-  bson_iter_t it;
   bson_t spec, fields;
   if (!shard_key_parse(a, pattern, &key, &ignored)) return NULL;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     bool unique = doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false);
     if (!unique || !doc_doc(&spec, "key", &fields) || bson_empty(&fields) || doc_bool(&spec, "clustered", false))
@@ -311,9 +310,8 @@ static bool has_default_key(struct request *r, const struct placement *p, const 
 }
 
 static bool has_unique_index(const bson_t *indexes) {
-  bson_iter_t it;
   bson_t spec;
-  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
     if (doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false)) return true;
   }
@@ -395,9 +393,9 @@ static bool admit_merge(struct request *r, const bson_iter_t *stage, struct erro
 static bool admit_aggregate(struct request *r, struct error *err) {
   struct arena *a = r->op->arena;
   bson_t stages;
-  bson_iter_t it, stage;
+  bson_iter_t stage;
   if (r->autocommit_given || !doc_doc(r->body, "pipeline", &stages) || doc_bool(r->body, "explain", false)) return true;
-  for (bson_iter_init(&it, &stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+  for (bson_iter_t it = doc_iter(&stages); bson_iter_next(&it) && first_field(&it, &stage);) {
     if (strcmp(bson_iter_key(&stage), "$merge") == 0) return admit_merge(r, &stage, err);
     if (strcmp(bson_iter_key(&stage), "$out") != 0) continue;
     struct finding f = describe_obstacle(a, target_namespace(r, &stage), "aggregate", "out", OUT_REASON,

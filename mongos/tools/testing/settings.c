@@ -37,8 +37,7 @@ static bool store(struct request *r, const bson_t *changes, struct error *err) {
   struct arena *a = r->op->arena;
   struct router *rt = router_of(r);
   bson_t *body = arena_bson(a), *literals = arena_bson(a), *reload = arena_bson(a), literal;
-  bson_iter_t it;
-  for (bson_iter_init(&it, changes); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(changes); bson_iter_next(&it);) {
     BSON_APPEND_DOCUMENT_BEGIN(literals, bson_iter_key(&it), &literal);
     doc_append_iter(&literal, "$literal", &it);
     bson_append_document_end(literals, &literal);

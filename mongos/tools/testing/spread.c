@@ -53,8 +53,7 @@ static const bson_t *distinct_values(struct request *r, const char *ns, const st
 
 static const bson_t *bound_at(struct arena *a, const struct shard_key *key, const bson_t *values, size_t position) {
   bson_t *bound = arena_bson(a);
-  bson_iter_t it;
-  bson_iter_init(&it, part_at(a, values, arena_printf(a, "%zu", position)));
+  bson_iter_t it = doc_iter(part_at(a, values, arena_printf(a, "%zu", position)));
   for (size_t i = 0; i < key->n && bson_iter_next(&it); i++) doc_append_iter(bound, key->paths[i], &it);
   return bound;
 }

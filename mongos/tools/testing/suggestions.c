@@ -250,8 +250,7 @@ static void append_field(const struct search *x, bson_t *pattern, const char *pa
 // Every prefix of a unique index is compatible with that index.
 static void add_index_candidates(struct search *x, const bson_t *index) {
   bson_t *pattern = arena_bson(x->arena);
-  bson_iter_t it;
-  for (bson_iter_init(&it, index); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(index); bson_iter_next(&it);) {
     append_field(x, pattern, bson_iter_key(&it));
     add_candidate(x, doc_copy(x->arena, pattern));
   }

@@ -54,14 +54,13 @@ bool accumulator_parse_field(struct arena *a, const char *name, const bson_value
 void accumulator_merging_call(const struct accumulator_call *c, const char *name, bson_t *out) {
   struct buf path __attribute__((cleanup(buf_cleanup))) = {0};
   bson_t args;
-  bson_iter_t it;
   buf_printf(&path, "$%s", name);
   if (!c->type->input) {
     bson_append_utf8(out, c->type->name, -1, buf_str(&path), -1);
     return;
   }
   bson_append_document_begin(out, c->type->name, -1, &args);
-  for (value_iter(&c->argument, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&c->argument); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), c->type->input) != 0) doc_append_iter(&args, NULL, &it);
   }
   bson_append_utf8(&args, c->type->input, -1, buf_str(&path), -1);

@@ -179,9 +179,8 @@ static bool add_to_set(struct accumulator *a, const bson_value_t *v, struct erro
 }
 
 static bool merge_list(struct accumulator *a, const bson_value_t *partial, struct error *err) {
-  bson_iter_t it;
   if (!value_is_array(partial)) return bad_partial(a, err);
-  for (value_iter(partial, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(partial); bson_iter_next(&it);) {
     if (!a->type->add(a, bson_iter_value(&it), err) || !budget_spend(a->call ? a->call->budget : NULL, 2, err))
       return false;
   }

@@ -34,9 +34,8 @@ static void result_ranking(struct accumulator *a, struct arena *scratch, bson_va
 }
 
 static void result_single(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
-  bson_iter_t it;
   result_ranking(a, scratch, out);
-  value_iter(out, &it);
+  bson_iter_t it = value_elements(out);
   *out = bson_iter_next(&it) ? *bson_iter_value(&it) : value_null();
 }
 
@@ -143,12 +142,11 @@ struct argument {
 // {name: value, ...} into `args`, which end with one without a name.
 static bool read_arguments(struct accumulator_parser *p, const bson_value_t *arg, int32_t no_object, int32_t unknown,
                            struct argument *args) {
-  bson_iter_t it;
   if (!value_is_doc(arg)) {
     return error_set(p->err, no_object, "specification must be an object; found %s: %s", p->name,
                      value_text(p->arena, arg));
   }
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     struct argument *a = args;
     while (a->name && strcmp(a->name, bson_iter_key(&it)) != 0) a++;
     if (!a->name) return error_set(p->err, unknown, "Unknown argument to %s '%s'", p->name, bson_iter_key(&it));
@@ -205,16 +203,15 @@ static bool bad_quantile(int32_t code, const bson_value_t *found, struct arena *
 
 bool accumulator_check_quantiles(const bson_value_t *v, struct arena *a, struct accumulator_call *out,
                                  struct error *err) {
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_array(v) || v->value.v_doc.data_len <= 5) {
     return bad_quantile(7750301, v, a, err);
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
   double *list = arena_alloc(a, n * sizeof *list);
   out->quantiles = list;
   out->n_quantiles = n;
-  for (value_iter(v, &it); bson_iter_next(&it); list++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); list++) {
     const bson_value_t *p = bson_iter_value(&it);
     if (!value_is_number(p)) return bad_quantile(7750302, p, a, err);
     *list = value_double(p);

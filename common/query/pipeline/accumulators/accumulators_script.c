@@ -45,11 +45,10 @@ static bool parse_field(struct accumulator_parser *p, const char *name, const bs
 }
 
 static bool parse_fields(struct accumulator_parser *p, const bson_value_t *arg, struct accumulator_call *out) {
-  bson_iter_t it;
   if (!value_is_doc(arg))
     return error_set(p->err, 4544703, "%s takes an object, not %s", p->name, type_name(arg->value_type));
   out->scripts = arena_zalloc(p->arena, sizeof *out->scripts);
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     if (!parse_field(p, bson_iter_key(&it), bson_iter_value(&it), out)) return false;
   }
   if (value_is_missing(&out->scripts->merge.code)) return error_set(p->err, 4544709, "%s needs 'merge'", p->name);

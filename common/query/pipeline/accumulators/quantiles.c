@@ -160,9 +160,8 @@ void quantiles_save(const struct quantiles *q, bson_t *array) {
 }
 
 bool quantiles_merge(struct quantiles *q, const bson_value_t *array) {
-  bson_iter_t it;
   if (!value_is_array(array)) return false;
-  for (value_iter(array, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) {
     struct point p = {.x = value_double(bson_iter_value(&it))};
     if (!bson_iter_next(&it)) return false;
     p.weight = value_double(bson_iter_value(&it));

@@ -146,9 +146,8 @@ void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
 }
 
 bool ranking_merge(struct ranking *r, struct budget *b, const bson_value_t *array) {
-  bson_iter_t it;
   if (!value_is_array(array)) return false;
-  for (value_iter(array, &it); bson_iter_next(&it) && budget_check(b, NULL);) {
+  for (bson_iter_t it = value_elements(array); bson_iter_next(&it) && budget_check(b, NULL);) {
     bson_t pair;
     bson_value_t key, v;
     iter_doc(&pair, &it);

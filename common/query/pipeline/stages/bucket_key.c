@@ -79,12 +79,11 @@ bson_value_t bucket_key_switch(const struct pipeline *p, const struct bucket_key
 // Reads the values from the positions that they have in a result of bucket_key_switch().
 static bool read_switch(const struct pipeline *p, const bson_t *id, struct bucket_key *b) {
   bson_value_t branches;
-  bson_iter_t it;
   size_t capacity = 0, group_by_bytes = 0;
   if (!path_get(id, "$switch.branches", &branches) || !value_is_array(&branches)) return false;
   (void)path_get(id, "$switch.default.$literal", &b->otherwise);
   b->bounds = arena_grow(p->arena, NULL, b->n++, &capacity, sizeof *b->bounds);
-  for (value_iter(&branches, &it); bson_iter_next(&it); b->n++) {
+  for (bson_iter_t it = value_elements(&branches); bson_iter_next(&it); b->n++) {
     bson_t branch;
     iter_doc(&branch, &it);
     b->bounds = arena_grow(p->arena, b->bounds, b->n, &capacity, sizeof *b->bounds);

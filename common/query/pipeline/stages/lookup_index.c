@@ -148,11 +148,10 @@ static bool sought_hashes(const struct lookup_index *x, const struct pipeline *p
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   const struct expression *e = parse(p->arena, &x->sought, p->vars);
   bson_value_t v;
-  bson_iter_t it;
   if (!e || !expression_eval(e, p->arena, arena_bson(p->arena), &v, NULL)) return false;
   if (!x->seeks_elements) return add_number(p, out, hash_of(p->vars, &v, &key));
   if (!value_is_array(&v)) return false;
-  for (value_iter(&v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&v); bson_iter_next(&it);) {
     if (!add_number(p, out, hash_of(p->vars, bson_iter_value(&it), &key))) return false;
   }
   return sort_numbers(p, out);

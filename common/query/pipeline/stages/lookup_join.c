@@ -22,12 +22,11 @@ enum {
 // --- values ---
 
 static void add_last(struct bson_array *l, const bson_value_t *v) {
-  bson_iter_t it;
   if (!value_is_array(v)) {
     bson_array_add_value(l, *v);
     return;
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) bson_array_add_value(l, *bson_iter_value(&it));
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) bson_array_add_value(l, *bson_iter_value(&it));
 }
 
 // The first component is a field's name also when it is a number; later ones are places in arrays as well.
@@ -71,8 +70,7 @@ const bson_t *join_values(struct arena *a, const bson_t *doc, const char *path) 
 }
 
 static bool has_regex(const bson_t *values) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_REGEX(&it)) return true;
   }
   return false;
@@ -87,9 +85,8 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
     return filter;
   }
   // $in would search by a regular expression.
-  bson_iter_t it;
   bson_append_array_begin(filter, "$or", -1, &list);
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it) && memory_check(NULL);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it) && memory_check(NULL);) {
     bson_t one;
     bson_append_document_begin(&list, bson_iter_key(&it), -1, &one);
     bson_append_document_begin(&one, path, -1, &condition);
@@ -190,8 +187,7 @@ static bool continues(const struct join *j, struct error *err) {
 }
 
 static bool ask_for_values(struct join *j, const bson_t *values, struct probe *p, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (!continues(j, err)) return false;
     const bson_value_t *v = bson_iter_value(&it);
     if (value_is_nullish(v)) ask(j, &j->nulls, p);

@@ -68,15 +68,14 @@ static bool parse_granularity(struct stage_parser *p, struct bucket_auto *b, con
 }
 
 static bool parse_output(struct stage_parser *p, struct bucket_auto *b, const bson_value_t *v) {
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_doc(v)) {
     return error_set(p->err, 40244, "The $bucketAuto 'output' field must be an object, but found type: %s",
                      type_name(v->value_type));
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
   b->outputs = arena_zalloc(p->arena, n * sizeof *b->outputs);
-  for (value_iter(v, &it); bson_iter_next(&it); b->n_outputs++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); b->n_outputs++) {
     struct output *o = &b->outputs[b->n_outputs];
     bson_value_t spec = *bson_iter_value(&it);
     o->name = arena_strdup(p->arena, bson_iter_key(&it));
@@ -93,14 +92,13 @@ static bool parse_bucket_auto(struct stage_parser *p, struct stage *s, bool *add
       {"groupBy", parse_by}, {"buckets", parse_number}, {"output", parse_output}, {"granularity", parse_granularity}};
   enum { OPTIONS = sizeof options / sizeof *options };
   struct bucket_auto *b = arena_zalloc(p->arena, sizeof *b);
-  bson_iter_t it;
   s->state = b;
   b->bucket = stage_arena(s);
   if (!value_is_doc(&s->spec)) {
     return error_set(p->err, 40240, "The argument to $bucketAuto must be an object, but found type: %s",
                      type_name(s->spec.value_type));
   }
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     size_t i = 0;
     while (i < OPTIONS && strcmp(options[i].name, bson_iter_key(&it)) != 0) i++;
     if (i == OPTIONS) return error_set(p->err, 40245, "Unrecognized option to $bucketAuto: %s", bson_iter_key(&it));

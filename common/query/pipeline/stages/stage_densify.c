@@ -78,10 +78,9 @@ static bool parse_bounds(struct stage_parser *p, struct densify *d, const bson_v
                      "the bounds in a range statement must be the string 'full', 'partition', or an "
                      "ascending array of two numbers or two dates");
   }
-  bson_iter_t it;
   bson_value_t ends[2];
   size_t n = 0;
-  for (value_iter(v, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); n++) {
     if (n < 2) ends[n] = *bson_iter_value(&it);
   }
   if (n != 2) return error_set(p->err, 5733403, "A bounding array in a range statement must have exactly two elements");
@@ -140,8 +139,7 @@ static bool parse_range(struct stage_parser *p, struct densify *d, const bson_va
     }
     d->unit = arena_strdup(p->arena, unit.value.v_utf8.str);
   }
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     if (strcmp(key, "step") == 0 || strcmp(key, "bounds") == 0 || strcmp(key, "unit") == 0) continue;
     return error_set(p->err, ERR_IDLUnknownField, "BSON field '$densify.range.%s' is an unknown field.", key);
@@ -150,16 +148,15 @@ static bool parse_range(struct stage_parser *p, struct densify *d, const bson_va
 }
 
 static bool parse_by(struct stage_parser *p, struct densify *d, const bson_value_t *v) {
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_array(v)) {
     return error_set(p->err, ERR_TypeMismatch,
                      "BSON field '$densify.partitionByFields' is the wrong type '%s', expected type 'array'",
                      type_name(v->value_type));
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
   d->by = arena_alloc(p->arena, n * sizeof *d->by);
-  for (value_iter(v, &it); bson_iter_next(&it); d->n_by++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); d->n_by++) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
       return error_set(p->err, ERR_TypeMismatch,
                        "BSON field '$densify.partitionByFields.%zu' is the wrong type '%s', expected type 'string'",
@@ -192,14 +189,13 @@ static bool parse_advance(struct stage_parser *p, struct densify *d) {
 }
 
 static bool parse_options(struct stage_parser *p, const bson_value_t *spec, struct densify *d) {
-  bson_iter_t it;
   bson_value_t range = value_missing();
   d->lower = d->upper = d->least = d->greatest = value_missing();
   if (!value_is_doc(spec)) {
     return error_set(p->err, ERR_FailedToParse, "The $densify stage specification must be an object, found %s",
                      type_name(spec->value_type));
   }
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t v = *bson_iter_value(&it);
     if (strcmp(key, "field") == 0) {

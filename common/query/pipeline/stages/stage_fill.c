@@ -11,13 +11,12 @@ struct fill {
 };
 
 static bool read_fill(struct stage_parser *p, const bson_value_t *spec, struct fill *f) {
-  bson_iter_t it;
   f->by = f->by_fields = f->sort = f->output = value_missing();
   if (!value_is_doc(spec)) {
     return error_set(p->err, ERR_FailedToParse, "The $fill stage specification must be an object, found %s",
                      type_name(spec->value_type));
   }
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t *to = strcmp(key, "partitionBy") == 0         ? &f->by
                        : strcmp(key, "partitionByFields") == 0 ? &f->by_fields
@@ -88,13 +87,12 @@ static bool take_output(struct stage_parser *p, struct fill *f, const char *path
 
 // {f0: "$a", f1: "$b.c"}
 static bool partition(struct stage_parser *p, const struct fill *f, bson_t *to) {
-  bson_iter_t it;
   bson_t by;
   size_t n = 0;
   if (!value_is_missing(&f->by)) doc_append_value(to, "partitionBy", &f->by);
   if (value_is_missing(&f->by_fields)) return true;
   bson_append_document_begin(to, "partitionBy", -1, &by);
-  for (value_iter(&f->by_fields, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(&f->by_fields); bson_iter_next(&it); n++) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
       return error_set(p->err, ERR_TypeMismatch,
                        "BSON field '$fill.partitionByFields.%zu' is the wrong type '%s', expected type 'string'", n,
@@ -111,13 +109,12 @@ static bool partition(struct stage_parser *p, const struct fill *f, bson_t *to) 
 
 static bool parse_fill(struct stage_parser *p, struct stage *s, bool *added) {
   struct fill f = {.windows = arena_bson(p->arena), .values = arena_bson(p->arena)};
-  bson_iter_t it;
   *added = true;
   if (!read_fill(p, &s->spec, &f)) return false;
   if (f.output.value.v_doc.data_len <= 5) {
     return error_set(p->err, 6050203, "The output field in '$fill' must contain an object with at least one element");
   }
-  for (value_iter(&f.output, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&f.output); bson_iter_next(&it);) {
     const char *path = arena_strdup(p->arena, bson_iter_key(&it));
     bson_value_t v = *bson_iter_value(&it);
     if (!budget_check(pipeline_budget(p->pipeline), p->err) || !take_output(p, &f, path, &v)) return false;

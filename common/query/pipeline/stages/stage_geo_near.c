@@ -119,8 +119,7 @@ static bool parse_geo_near(struct stage_parser *p, struct stage *s, bool *added)
     return error_set(p->err, 40603, "$geoNear was not the first stage in the pipeline after optimization.");
   struct geo_near *g = s->state = arena_zalloc(p->arena, sizeof *g);
   g->multiplier = 1;
-  bson_iter_t it;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!take_option(p, g, name, bson_iter_value(&it))) return false;
   }

@@ -108,8 +108,7 @@ static bool parse_graph_lookup(struct stage_parser *p, struct stage *s, bool *ad
     return error_set(p->err, ERR_FailedToParse, "the $graphLookup stage specification must be an object, but found %s",
                      type_name(s->spec.value_type));
   }
-  bson_iter_t it;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     if (!take_option(p, g, bson_iter_key(&it), bson_iter_value(&it))) return false;
   }
   if (!g->from)
@@ -144,8 +143,7 @@ static void to_frontier(struct search *x, const bson_value_t *v) {
 
 // May yield.
 static bool all_to_frontier(struct search *x, const bson_t *values, struct error *err) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (!budget_check(pipeline_budget(x->stage->pipeline), err)) return false;
     to_frontier(x, bson_iter_value(&it));
   }

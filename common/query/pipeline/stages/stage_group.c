@@ -65,9 +65,8 @@ struct group_stage {
 
 // {_id: {a: 1}} would be a choice of fields.
 static bool check_id(struct stage_parser *p, const bson_value_t *id) {
-  bson_iter_t it;
   if (!value_is_doc(id)) return true;
-  for (value_iter(id, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(id); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);
     if (bson_iter_key(&it)[0] == '$') return true;
     if (value_is_number(v) || v->value_type == BSON_TYPE_BOOL) {
@@ -78,9 +77,8 @@ static bool check_id(struct stage_parser *p, const bson_value_t *id) {
 }
 
 static bool parse_flags(struct group_stage *g, const bson_value_t *spec, size_t *n) {
-  bson_iter_t it;
   *n = 0;
-  for (value_iter(spec, &it); bson_iter_next(&it); (*n)++) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); (*n)++) {
     if (strcmp(bson_iter_key(&it), "$doingMerge") == 0) g->merging = value_truthy(bson_iter_value(&it));
     if (strcmp(bson_iter_key(&it), "$willBeMerged") == 0) g->partial = value_truthy(bson_iter_value(&it));
   }
@@ -133,14 +131,13 @@ static void plan_subset(struct stage *s, struct group_stage *g) {
 
 static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   struct group_stage *g = arena_zalloc(p->arena, sizeof *g);
-  bson_iter_t it;
   size_t n;
   s->state = g;
   if (!value_is_doc(&s->spec)) return error_set(p->err, 15947, "a group's fields must be specified in an object");
   parse_flags(g, &s->spec, &n);
   if (!g->partial && p->vars && p->vars->let) g->order_seed = (uint64_t)doc_i64(p->vars->let, ORDER_SEED_VARIABLE, 0);
   g->fields = arena_zalloc(p->arena, n * sizeof *g->fields);
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "$doingMerge") == 0 || strcmp(name, "$willBeMerged") == 0) continue;
     if (strcmp(name, "_id") != 0) {
@@ -210,8 +207,7 @@ static bson_value_t displaced_set(struct arena *a, const bson_value_t *set, uint
   struct bson_array out = {.bson = arena_bson(a)};
   void **elements = NULL;
   size_t n = 0, capacity = 0;
-  bson_iter_t it;
-  for (value_iter(set, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(set); bson_iter_next(&it);) {
     elements = arena_grow(a, elements, n, &capacity, sizeof *elements);
     elements[n++] = arena_memdup(a, bson_iter_value(&it), sizeof(bson_value_t));
   }

@@ -72,9 +72,8 @@ static bool take_let(struct stage_parser *p, struct lookup *l, const bson_value_
   bson_t names;
   doc_view(&names, v->value.v_doc.data, v->value.v_doc.data_len);
   if (!variables_new(p->arena, &names, 0, p->err)) return false;
-  bson_iter_t it;
   l->let = arena_alloc(p->arena, (bson_count_keys(&names) + 1) * sizeof *l->let);
-  for (value_iter(v, &it); bson_iter_next(&it); l->n_let++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); l->n_let++) {
     struct expression *e = expression_parse(p->arena, bson_iter_value(&it), p->vars, p->err);
     if (!e) return false;
     l->let[l->n_let] = (struct let_variable){arena_strdup(p->arena, bson_iter_key(&it)), e};
@@ -142,8 +141,7 @@ static bool parse_lookup(struct stage_parser *p, struct stage *s, bool *added) {
     return error_set(p->err, ERR_FailedToParse, "the $lookup stage specification must be an object, but found %s",
                      type_name(s->spec.value_type));
   }
-  bson_iter_t it;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     if (!take_option(p, l, bson_iter_key(&it), bson_iter_value(&it))) return false;
   }
   if (!check_options(p, l)) return false;

@@ -65,9 +65,8 @@ static bool redact_elements(const struct redaction *r, const bson_value_t *v, bs
   *out = *v;
   if (is_flat) return true;
   bson_t *made = arena_bson(r->scratch);
-  bson_iter_t it;
   struct bson_array elements = {.bson = made};
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     bson_value_t field = *bson_iter_value(&it);
     if (value_is_doc(&field) || value_is_array(&field)) {
       if (!redact(r, &field, &field)) return false;

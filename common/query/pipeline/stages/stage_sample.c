@@ -11,11 +11,10 @@ struct sample {
 
 static bool parse_sample(struct stage_parser *p, struct stage *s, bool *added) {
   struct sample *x = arena_zalloc(p->arena, sizeof *x);
-  bson_iter_t it;
   bool given = false;
   s->state = x;
   if (!value_is_doc(&s->spec)) return error_set(p->err, 28745, "the $sample stage specification must be an object");
-  for (value_iter(&s->spec, &it); bson_iter_next(&it); given = true) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it); given = true) {
     const bson_value_t *v = bson_iter_value(&it);
     if (strcmp(bson_iter_key(&it), "size") != 0) {
       return error_set(p->err, 28748, "unrecognized option to $sample: %s", bson_iter_key(&it));

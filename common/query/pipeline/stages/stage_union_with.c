@@ -19,8 +19,7 @@ static void end_read(void *arg) {
 }
 
 static bool take_options(struct stage_parser *p, struct union_with *u, const bson_value_t *spec) {
-  bson_iter_t it;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     const bson_value_t *v = bson_iter_value(&it);
     bool coll = strcmp(name, "coll") == 0;

@@ -65,8 +65,7 @@ static bool parse_unwind(struct stage_parser *p, struct stage *s, bool *added) {
     return error_set(p->err, 15981, "expected either a string or an object as specification for $unwind stage, got %s",
                      value_text(p->arena, &s->spec));
   }
-  bson_iter_t it;
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     if (!take_option(p, u, bson_iter_key(&it), bson_iter_value(&it))) return false;
   }
   return u->path || error_set(p->err, 28812, "no path specified to $unwind stage");

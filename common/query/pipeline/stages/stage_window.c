@@ -51,13 +51,12 @@ struct window_spec {
 };
 
 static bool read_spec(struct stage_parser *p, const bson_value_t *spec, struct window_spec *out) {
-  bson_iter_t it;
   out->by = out->sort = out->output = value_missing();
   if (!value_is_doc(spec)) {
     return error_set(p->err, ERR_FailedToParse, "the $setWindowFields stage specification must be an object, found %s",
                      type_name(spec->value_type));
   }
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t *to = strcmp(key, "partitionBy") == 0 ? &out->by
                        : strcmp(key, "sortBy") == 0    ? &out->sort
@@ -79,10 +78,9 @@ static bool read_spec(struct stage_parser *p, const bson_value_t *spec, struct w
 static bool parse_output(struct window_parser *p, struct output *o, const bson_value_t *spec) {
   struct error *err = p->stage->err;
   bson_value_t window = value_missing(), argument = window;
-  bson_iter_t it;
   if (!value_is_doc(spec)) return error_set(err, ERR_FailedToParse, "The field '%s' must be an object", o->path);
   p->name = NULL;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     if (strcmp(key, "window") == 0) {
       window = *bson_iter_value(&it);
@@ -105,11 +103,10 @@ static bool parse_output(struct window_parser *p, struct output *o, const bson_v
 static bool parse_outputs(struct stage_parser *p, struct window_stage *w, const bson_value_t *spec) {
   struct window_parser wp = {.stage = p, .sort = w->sort, .n_sort = w->sort ? bson_count_keys(w->sort) : 0};
   bson_t *set = arena_bson(p->arena), *clean = arena_bson(p->arena);
-  bson_iter_t it;
   size_t n = 0;
-  for (value_iter(spec, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) n++;
   w->outputs = arena_zalloc(p->arena, n * sizeof *w->outputs);
-  for (value_iter(spec, &it); bson_iter_next(&it); w->n_outputs++) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); w->n_outputs++) {
     struct output *o = &w->outputs[w->n_outputs];
     bson_value_t v = *bson_iter_value(&it);
     o->path = arena_strdup(p->arena, bson_iter_key(&it));
@@ -193,9 +190,8 @@ static bool parse_window(struct stage_parser *p, struct stage *s, bool *added) {
   }
   if (!value_is_missing(&spec.by)) doc_append_value(inner, "partitionBy", &spec.by);
   if (!value_is_missing(&spec.sort)) {
-    bson_iter_t it;
     doc_append_value(inner, "sortBy", &spec.sort);
-    for (value_iter(&spec.sort, &it); bson_iter_next(&it);) {
+    for (bson_iter_t it = value_elements(&spec.sort); bson_iter_next(&it);) {
       if (!budget_check(pipeline_budget(p->pipeline), p->err)) return false;
       if (!doc_has(sort, bson_iter_key(&it))) doc_append_iter(sort, NULL, &it);
     }

@@ -22,8 +22,7 @@ static bool wrong_type(struct stage_parser *p, const char *field, const bson_val
 
 // {db, coll}
 static bool take_names(struct stage_parser *p, const char *stage, const bson_value_t *v, struct writing_stage *w) {
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it), **to = strcmp(name, "db") == 0     ? &w->db
                                                   : strcmp(name, "coll") == 0 ? &w->collection
                                                                               : NULL;
@@ -51,14 +50,13 @@ static bool take_on(struct stage_parser *p, struct writing_stage *w, const bson_
     return error_set(p->err, 51186, "$merge 'on' field  must be either a string or an array of strings, but found %s",
                      type_name(v->value_type));
   }
-  bson_iter_t it;
   size_t most = value_is_array(v) ? v->value.v_doc.data_len / 4 : 1;
   w->on = arena_alloc(p->arena, (most + 1) * sizeof *w->on);
   if (value_is_string(v)) {
     w->on[w->n_on++] = v->value.v_utf8.str;
     return stage_check_path(v, p->err);
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
       return error_set(p->err, 51134, "$merge 'on' array elements must be strings, but found %s",
                        type_name(bson_iter_type(&it)));
@@ -129,8 +127,7 @@ static bool take_let(struct stage_parser *p, struct writing_stage *w, const bson
   doc_view(&names, v->value.v_doc.data, v->value.v_doc.data_len);
   if (!variables_new(p->arena, &names, 0, p->err)) return false;
   w->let = arena_alloc(p->arena, (bson_count_keys(&names) + 1) * sizeof *w->let);
-  bson_iter_t it;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "new") == 0) {
       if (value_equals_text(bson_iter_value(&it), "$$ROOT")) continue; // as it is anyway
@@ -154,8 +151,8 @@ static bool check_update(struct stage_parser *p, const struct writing_stage *w) 
   if (!vars) return false;
   vars->names_only = true;
   variables_spend_from(vars, p->vars->budget);
-  bson_iter_t it, stage;
-  for (bool more = bson_iter_init(&it, w->update); more && bson_iter_next(&it);) {
+  bson_iter_t stage;
+  for (bson_iter_t it = doc_iter(w->update); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       return error_set(p->err, ERR_TypeMismatch, "Each element of the 'pipeline' array must be an object");
     }
@@ -184,9 +181,8 @@ static bool check_modes(struct stage_parser *p, const struct writing_stage *w, b
 }
 
 static bool take_merge_options(struct stage_parser *p, struct writing_stage *w, const bson_value_t *spec) {
-  bson_iter_t it;
   bool has_into = false, has_let = false;
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     const bson_value_t *v = bson_iter_value(&it);
     bool ok;

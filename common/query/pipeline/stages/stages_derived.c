@@ -63,10 +63,9 @@ struct bucket {
 };
 
 static bool read_bucket(struct stage_parser *p, const bson_value_t *spec, struct bucket *b) {
-  bson_iter_t it;
   if (!value_is_doc(spec)) return error_set(p->err, 40201, "Argument to $bucket stage must be an object");
   b->group_by = b->boundaries = b->otherwise = b->output = value_missing();
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t *to = strcmp(key, "groupBy") == 0      ? &b->group_by
                        : strcmp(key, "boundaries") == 0 ? &b->boundaries
@@ -104,15 +103,14 @@ static bool evaluate_default(struct stage_parser *p, bson_value_t *v) {
 
 // The boundaries, which must be constants of one type in ascending order.
 static bool read_boundaries(struct stage_parser *p, const struct bucket *b, bson_value_t **out, size_t *n) {
-  bson_iter_t it;
   *n = 0;
-  for (value_iter(&b->boundaries, &it); bson_iter_next(&it);) (*n)++;
+  for (bson_iter_t it = value_elements(&b->boundaries); bson_iter_next(&it);) (*n)++;
   if (*n < 2)
     return error_set(p->err, 40192,
                      "The $bucket 'boundaries' field must have at least 2 values, but found %zu value(s).", *n);
   *out = arena_alloc(p->arena, *n * sizeof **out);
   size_t i = 0;
-  for (value_iter(&b->boundaries, &it); bson_iter_next(&it); i++) {
+  for (bson_iter_t it = value_elements(&b->boundaries); bson_iter_next(&it); i++) {
     struct expression *e = expression_parse(p->arena, bson_iter_value(&it), p->vars, p->err);
     if (!e) return false;
     if (!expression_is_constant(e, &(*out)[i])) {
@@ -155,8 +153,7 @@ static bool parse_bucket(struct stage_parser *p, struct stage *s, bool *added) {
     bson_append_int32(&sum, "$sum", -1, 1);
     bson_append_document_end(group, &sum);
   } else {
-    bson_iter_t it;
-    for (value_iter(&b.output, &it); bson_iter_next(&it);)
+    for (bson_iter_t it = value_elements(&b.output); bson_iter_next(&it);)
       doc_append_value(group, bson_iter_key(&it), bson_iter_value(&it));
   }
   bson_append_int32(sort, "_id", -1, 1);

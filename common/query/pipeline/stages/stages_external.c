@@ -29,11 +29,10 @@ static bool evaluate_documents(struct stage *s, struct documents *d, struct erro
   if (!value_is_array(&v)) {
     return error_set(err, 5858203, "$documents stage must be an array of objects: %s", value_text(a, &v));
   }
-  bson_iter_t it;
   size_t n = 0;
-  for (value_iter(&v, &it); bson_iter_next(&it);) n++;
+  for (bson_iter_t it = value_elements(&v); bson_iter_next(&it);) n++;
   d->list = arena_alloc(a, n * sizeof *d->list);
-  for (value_iter(&v, &it); bson_iter_next(&it); d->n++) {
+  for (bson_iter_t it = value_elements(&v); bson_iter_next(&it); d->n++) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       return error_set(err, 40228, "an element of $documents must be an object: %s",
                        value_text(a, bson_iter_value(&it)));
@@ -70,9 +69,8 @@ static bool unknown_field(struct stage_parser *p, const char *path, const bson_i
 // "user@db" of {user, db}, as the sessions have it; null for the two empty names, which stand for nobody.
 static bool add_user(struct stage_parser *p, const char *path, const bson_iter_t *element, bson_t *names) {
   const char *user = NULL, *db = NULL;
-  bson_iter_t it;
   if (!has_type(p, path, element, BSON_TYPE_DOCUMENT)) return false;
-  for (bool more = bson_iter_recurse(element, &it); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(element); bson_iter_next(&it);) {
     bool is_user = strcmp(bson_iter_key(&it), "user") == 0;
     if (!is_user && strcmp(bson_iter_key(&it), "db") != 0) return unknown_field(p, path, &it);
     if (!has_type(p, path, &it, BSON_TYPE_UTF8)) return false;
@@ -89,12 +87,12 @@ static bool add_user(struct stage_parser *p, const char *path, const bson_iter_t
 static bool parse_sessions(struct stage_parser *p, struct stage *s, bool *added) {
   const char *name = s->type->name;
   bson_t *names = arena_bson(p->arena), *filter = arena_bson(p->arena);
-  bson_iter_t it, user;
+  bson_iter_t user;
   bool all = false;
   if (!value_is_doc(&s->spec))
     return error_set(p->err, ERR_TypeMismatch, "%s options must be specified in an object, but found: %s", name,
                      type_name(s->spec.value_type));
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     bool is_all = strcmp(bson_iter_key(&it), "allUsers") == 0;
     if (!is_all && strcmp(bson_iter_key(&it), "users") != 0) return unknown_field(p, name, &it);
     if (BSON_ITER_HOLDS_NULL(&it)) continue;
@@ -120,12 +118,11 @@ static bool next_session(struct stage *s, const bson_t **doc, struct error *err)
 
 static bool parse_coll_stats(struct stage_parser *p, struct stage *s, bool *added) {
   static const char *const known[] = {"latencyStats", "storageStats", "count", "queryExecStats"};
-  bson_iter_t it;
   if (!value_is_doc(&s->spec)) {
     return error_set(p->err, 5447000, "$collStats must take a nested object but found: $collStats: %s",
                      value_text(p->arena, &s->spec));
   }
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     size_t i = 0;
     while (i < sizeof known / sizeof *known && strcmp(known[i], bson_iter_key(&it)) != 0) i++;
     if (i == sizeof known / sizeof *known) {
@@ -157,11 +154,10 @@ static bool parse_index_stats(struct stage_parser *p, struct stage *s, bool *add
 }
 
 static bool parse_plan_cache_stats(struct stage_parser *p, struct stage *s, bool *added) {
-  bson_iter_t it;
   if (!value_is_doc(&s->spec))
     return error_set(p->err, ERR_FailedToParse, "$planCacheStats value must be an object. Found: %s",
                      type_name(s->spec.value_type));
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "allHosts") != 0)
       return error_set(p->err, ERR_FailedToParse,
                        "$planCacheStats parameters object may contain only 'allHosts' field. Found: %s",

@@ -77,10 +77,9 @@ static bool check_sort(struct window_parser *p, const struct window_bounds *b) {
 
 bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, struct window_bounds *out) {
   bson_value_t documents = value_missing(), range = documents, unit = documents, ends[2];
-  bson_iter_t it;
   if (value_is_missing(spec)) return true;
   if (!value_is_doc(spec)) return bad(p, "'window' field must be an object");
-  for (value_iter(spec, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t *to = strcmp(key, "documents") == 0 ? &documents
                        : strcmp(key, "range") == 0   ? &range
@@ -102,7 +101,7 @@ bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, stru
   if (value_is_missing(both)) return true;
   size_t n = 0;
   if (value_is_array(both)) {
-    for (value_iter(both, &it); bson_iter_next(&it); n++) {
+    for (bson_iter_t it = value_elements(both); bson_iter_next(&it); n++) {
       if (n < 2) ends[n] = *bson_iter_value(&it);
     }
   }

@@ -81,13 +81,12 @@ static bool parse_default(struct window_parser *p, const bson_value_t *v, struct
 }
 
 static bool parse_shift(struct window_parser *p, const bson_value_t *arg, struct window_field *f) {
-  bson_iter_t it;
   bool by = false;
   f->fallback = value_null();
   if (p->has_window) return refuse(p, "'%s' does not accept a 'window' field");
   if (!p->sort) return refuse(p, "'%s' requires a sortBy");
   if (!value_is_doc(arg)) return refuse(p, "Argument to %s must be an object");
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t v = *bson_iter_value(&it);
     if (strcmp(key, "output") == 0) {
@@ -215,13 +214,12 @@ static bool bad_average(struct window_parser *p) {
 }
 
 static bool parse_moving_average(struct window_parser *p, const bson_value_t *arg, struct window_field *f) {
-  bson_iter_t it;
   int64_t n;
   size_t fields = 0;
   if (!p->sort) return refuse(p, "%s requires an explicit 'sortBy'");
   if (!no_window(p)) return false;
   if (!value_is_doc(arg)) return refuse(p, "%s must have exactly one argument that is an object");
-  for (value_iter(arg, &it); bson_iter_next(&it); fields++) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it); fields++) {
     const char *key = bson_iter_key(&it);
     bson_value_t v = *bson_iter_value(&it);
     if (strcmp(key, "input") == 0) {
@@ -282,10 +280,9 @@ static int64_t *non_finite_count(struct pairs *p, double x, double y) {
 }
 
 static bool read_pair(const bson_value_t *v, bson_value_t pair[2]) {
-  bson_iter_t it;
   size_t n = 0;
   if (!value_is_array(v)) return false;
-  for (value_iter(v, &it); bson_iter_next(&it); n++) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it); n++) {
     if (n == 2 || !iter_is_number(&it)) return false;
     pair[n] = *bson_iter_value(&it);
   }
@@ -373,9 +370,8 @@ static bool parse_unit(struct window_parser *p, const bson_value_t *v, struct wi
 }
 
 static bool parse_calculus(struct window_parser *p, const bson_value_t *arg, struct window_field *f) {
-  bson_iter_t it;
   if (!value_is_doc(arg)) return refuse(p, "%s expects an object");
-  for (value_iter(arg, &it); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bson_value_t v = *bson_iter_value(&it);
     if (strcmp(key, "input") == 0) {

@@ -100,9 +100,9 @@ static void take_write(struct entry *x, const bson_t *write) {
 }
 
 static void take_bulk(struct entry *x, const bson_t *command) {
-  bson_iter_t it, value;
+  bson_iter_t value;
   bson_t op;
-  for (bson_iter_init(&it, part_at(x->arena, command, "ops")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(x->arena, command, "ops")); bson_iter_next(&it);) {
     iter_doc(&op, &it);
     const char *name = command_name(&op, &value);
     if (!*name || !iter_is_number(&value)) continue;
@@ -351,8 +351,7 @@ static void take_sampled(struct entry *x, const bson_t *sample) {
 
 // Replaces each placeholder for an array with an array, so that $in counts as a list of values.
 static void expand_arrays(const bson_t *from, bson_t *to) {
-  bson_iter_t it;
-  for (bson_iter_init(&it, from); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool is_array = BSON_ITER_HOLDS_ARRAY(&it);
     if (BSON_ITER_HOLDS_UTF8(&it) && !strncmp(bson_iter_utf8(&it, NULL), "?array", strlen("?array"))) {
@@ -396,8 +395,7 @@ static void add_shape(struct entry *x, const bson_t *shape, int64_t count) {
 // The report has no shapes for operations that name a key, so their shapes are derived from that key.
 static void add_classes(struct entry *x, const bson_t *key, int64_t one_key, int64_t several_keys) {
   bson_t *equalities = arena_bson(x->arena), *list = arena_bson(x->arena);
-  bson_iter_t it;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (bson_empty(list)) BCON_APPEND(list, bson_iter_key(&it), "{", "$in", "[", "?", "...", "]", "}");
     BSON_APPEND_UTF8(equalities, bson_iter_key(&it), "?");
   }
@@ -422,14 +420,13 @@ static void take_reported_collection(struct entry *x, const bson_t *c) {
 }
 
 static void take_test_report(struct entry *x, const bson_t *report) {
-  bson_iter_t it;
   bson_t one;
   x->all->queries->provenance.is_of_test_report = true;
-  for (bson_iter_init(&it, part_at(x->arena, report, "collections")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(x->arena, report, "collections")); bson_iter_next(&it);) {
     iter_doc(&one, &it);
     if (is_application_collection(x->ns = doc_str(&one, "ns", ""))) take_reported_collection(x, &one);
   }
-  for (bson_iter_init(&it, part_at(x->arena, report, "findings")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(x->arena, report, "findings")); bson_iter_next(&it);) {
     iter_doc(&one, &it);
     bool is_broadcast = !strncmp(doc_str(&one, "kind", ""), "broadcast-", strlen("broadcast-"));
     if (is_broadcast && is_application_collection(x->ns = doc_str(&one, "ns", "")))

@@ -96,8 +96,7 @@ static bool resolve_view(void *ctx, const void *ns, size_t len, void *view) {
   struct bson_array stages = {.bson = arena_bson(a)};
   BSON_APPEND_UTF8(resolved, "ns", doc_str(chain[n - 1], "ns", ""));
   while (n--) {
-    bson_iter_t it;
-    for (bson_iter_init(&it, part_at(a, chain[n], "pipeline")); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(part_at(a, chain[n], "pipeline")); bson_iter_next(&it);) {
       iter_doc(&stage, &it);
       bson_array_add(&stages, &stage);
     }
@@ -269,8 +268,7 @@ static bool writes_several_fields(const bson_t *written) {
 static void count_updates(struct queries *q, struct map *updates, const struct statement *s, const bson_t *written,
                           int64_t count) {
   bool writes_several = writes_several_fields(written), certain = false;
-  bson_iter_t it;
-  for (bson_iter_init(&it, written); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(written); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     struct field_updates *u = map_gets(updates, path);
     if (!u && !reserve(q, strlen(path))) return;

@@ -25,10 +25,9 @@ static void take_text(void *ctx, const char *text, size_t len);
 
 // Returns false if the document is no reply of getLog, which has an array of lines.
 static bool take_log_reply(struct query_file *f, const bson_t *doc) {
-  bson_iter_t it;
   bson_t lines;
   if (!doc_doc(doc, "log", &lines) || !json_is_log_line(doc_str(&lines, "0", ""))) return false;
-  for (bson_iter_init(&it, &lines); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&lines); bson_iter_next(&it);) {
     const char *line = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : "";
     take_text(f, line, strlen(line));
   }

@@ -57,11 +57,10 @@ bool session_distribution(struct session *s, const char *ns, struct distribution
                                   "{", "$shardedDataDistribution", "{", "}", "}",                     //
                                   "{", "$match", "{", "ns", BCON_UTF8(ns), "}", "}", "]");
   const bson_t *reply = session_run(s, "admin", command, err);
-  bson_iter_t it;
   bson_t shard;
   *out = (struct distribution){0};
   if (!reply) return false;
-  for (bson_iter_init(&it, part_at(s->op->arena, reply, "cursor.firstBatch.0.shards")); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(part_at(s->op->arena, reply, "cursor.firstBatch.0.shards")); bson_iter_next(&it);) {
     iter_doc(&shard, &it);
     size_t position = shard_position(s, doc_str(&shard, "shardName", ""));
     out->bytes[position] = doc_double(&shard, "ownedSizeBytes", 0);

@@ -37,9 +37,8 @@ static bool route(struct tally *t, struct weighted_filter q, struct error *err) 
   const bson_t *reply = session_run(s, t->name.db, explain, err);
   if (!reply) return !ends_rehearsal(err);
   const bson_t *shards = part_at(s->op->arena, reply, "queryPlanner.winningPlan.shards");
-  bson_iter_t it;
   bson_t shard;
-  for (bson_iter_init(&it, shards); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(shards); bson_iter_next(&it);) {
     iter_doc(&shard, &it);
     t->by_shard[shard_position(s, doc_str(&shard, "shardName", ""))] += q.share;
   }
@@ -103,9 +102,8 @@ static bool route_like_documents(struct tally *t, size_t fields, struct error *e
   const bson_t *sample = sample_keys(t, fields, err);
   if (!sample) return !ends_rehearsal(err);
   double share = t->by_fixed_fields[fields] / fmax(1, bson_count_keys(sample));
-  bson_iter_t it;
   bson_t values;
-  for (bson_iter_init(&it, sample); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(sample); bson_iter_next(&it);) {
     iter_doc(&values, &it);
     struct weighted_filter q = {equalities(a, &t->key, &values, fields), .restricts_key = true, .share = share};
     if (!route(t, q, err)) return false;

@@ -38,8 +38,7 @@ static int64_t next_unexplained(const struct rollback_search *s, int64_t number)
 
 static void take_ids(struct inquiry *q, const bson_t *ids) {
   struct search *s = q->search;
-  bson_iter_t it;
-  for (bson_iter_init(&it, ids); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(ids); bson_iter_next(&it);) {
     int64_t number = iter_i64(&it);
     if (number <= 0 || !numbers_have(s->result->missing, number)) continue;
     numbers_add(&s->result->found, number);

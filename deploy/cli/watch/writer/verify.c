@@ -69,10 +69,9 @@ static const bson_t *next_numbers(struct arena *a, struct shard_check *c) {
 
 static void note_missing(struct shard_check *c, const bson_t *numbers, const bson_t *values) {
   __attribute__((cleanup(buf_cleanup))) struct buf present = {0};
-  bson_iter_t it;
-  for (bson_iter_init(&it, values); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);)
     if (numbers_have(&c->numbers, iter_i64(&it))) numbers_add(&present, iter_i64(&it));
-  for (bson_iter_init(&it, numbers); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(numbers); bson_iter_next(&it);) {
     if (numbers_have(&present, iter_i64(&it))) continue;
     numbers_add(c->missing, iter_i64(&it));
     c->lost++;
