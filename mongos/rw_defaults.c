@@ -14,14 +14,10 @@
 static bson_t *find_command(struct arena *a) {
   bson_t *body = arena_bson(a), part;
   bson_append_utf8(body, "find", -1, "settings", -1);
-  bson_append_document_begin(body, "filter", -1, &part);
-  bson_append_utf8(&part, "_id", -1, "ReadWriteConcernDefaults", -1);
-  bson_append_document_end(body, &part);
+  BCON_APPEND(body, "filter", "{", "_id", BCON_UTF8("ReadWriteConcernDefaults"), "}");
   bson_append_int32(body, "limit", -1, 1);
   bson_append_bool(body, "singleBatch", -1, true);
-  bson_append_document_begin(body, "readConcern", -1, &part);
-  bson_append_utf8(&part, "level", -1, "majority", -1);
-  bson_append_document_end(body, &part);
+  BCON_APPEND(body, "readConcern", "{", "level", BCON_UTF8("majority"), "}");
   return body;
 }
 
@@ -63,8 +59,7 @@ const bson_t *router_write_concern(const struct request *r) {
 static void complete_concern(struct request *r) {
   const bson_t *custom = router_of(r)->defaults.write;
   request_complete_concern(r, custom ? custom : concern_implicit_default());
-  bson_t *body = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(r->body, body, "writeConcern", NULL);
+  bson_t *body = DOC_WITHOUT(r->op->arena, r->body, "writeConcern");
   BSON_APPEND_DOCUMENT(body, "writeConcern", &r->write_concern);
   r->body = body;
 }

@@ -23,9 +23,7 @@ static bson_t *uptime_command(struct router *rt, struct arena *a) {
   bson_append_utf8(body, "update", -1, "mongos", -1);
   bson_append_array_begin(body, "updates", -1, &updates);
   bson_append_document_begin(&updates, "0", 1, &entry);
-  bson_append_document_begin(&entry, "q", -1, &q);
-  bson_append_utf8(&q, "_id", -1, rt->host_port, -1);
-  bson_append_document_end(&entry, &q);
+  BCON_APPEND(&entry, "q", "{", "_id", BCON_UTF8(rt->host_port), "}");
   bson_append_document_begin(&entry, "u", -1, &u);
   bson_append_document_begin(&u, "$set", -1, &set);
   bson_append_array_begin(&set, "advisoryHostFQDNs", -1, &list);
@@ -36,9 +34,7 @@ static bson_t *uptime_command(struct router *rt, struct arena *a) {
   bson_append_int64(&set, "up", -1, (now - rt->started_ms) / 1000);
   bson_append_bool(&set, "waiting", -1, true);
   bson_append_document_end(&u, &set);
-  bson_append_document_begin(&u, "$setOnInsert", -1, &set);
-  bson_append_date_time(&set, "created", -1, rt->started_ms);
-  bson_append_document_end(&u, &set);
+  BCON_APPEND(&u, "$setOnInsert", "{", "created", BCON_DATE_TIME(rt->started_ms), "}");
   bson_append_document_end(&entry, &u);
   bson_append_bool(&entry, "upsert", -1, true);
   bson_append_document_end(&updates, &entry);

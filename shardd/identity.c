@@ -63,11 +63,8 @@ static bool same_identity(const struct shard *sh, const char *name, const bson_o
 
 static bool write_identity(struct operation *op, struct shard *sh, const char *name, const bson_oid_t *cluster,
                            const char *config, struct error *err) {
-  bson_t *doc = arena_bson(op->arena);
-  BSON_APPEND_UTF8(doc, "_id", IDENTITY_ID);
-  BSON_APPEND_UTF8(doc, "shardName", name);
-  BSON_APPEND_OID(doc, "clusterId", cluster);
-  BSON_APPEND_UTF8(doc, "configsvrConnectionString", config);
+  bson_t *doc = ARENA_BCON(op->arena, "_id", BCON_UTF8(IDENTITY_ID), "shardName", BCON_UTF8(name), "clusterId",
+                           BCON_OID(cluster), "configsvrConnectionString", BCON_UTF8(config));
   return local_put_now(op, &sh->node, IDENTITY_NS, doc, err);
 }
 

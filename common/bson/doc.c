@@ -340,6 +340,62 @@ void doc_append_iter(bson_t *doc, const char *name, const bson_iter_t *it) {
   doc_append_array(doc, name, &array);
 }
 
+bson_t *doc_of_str(struct arena *a, const char *name, const char *s) {
+  bson_t *out = arena_bson(a);
+  bson_append_utf8(out, name, -1, s, -1);
+  return out;
+}
+
+bson_t *doc_of_int32(struct arena *a, const char *name, int32_t n) {
+  bson_t *out = arena_bson(a);
+  BSON_APPEND_INT32(out, name, n);
+  return out;
+}
+
+bson_t *doc_of_doc(struct arena *a, const char *name, const bson_t *doc) {
+  bson_t *out = arena_bson(a);
+  BSON_APPEND_DOCUMENT(out, name, doc);
+  return out;
+}
+
+bson_t *doc_of_uuid(struct arena *a, const char *name, const uint8_t uuid[16]) {
+  bson_t *out = arena_bson(a);
+  doc_append_uuid(out, name, uuid);
+  return out;
+}
+
+bson_t *doc_of_value(struct arena *a, const char *name, const bson_value_t *v) {
+  bson_t *out = arena_bson(a);
+  doc_append_value(out, name, v);
+  return out;
+}
+
+bson_t *doc_clone(struct arena *a, const bson_t *doc) {
+  bson_t *out = arena_bson(a);
+  (void)bson_concat(out, doc);
+  return out;
+}
+
+bson_t *doc_without(struct arena *a, const bson_t *doc, const char *name, ...) {
+  bson_t *out = arena_bson(a);
+  va_list others;
+  va_start(others, name);
+  bson_copy_to_excluding_noinit_va(doc, out, name, others);
+  va_end(others);
+  return out;
+}
+
+bson_t *arena_bcon(struct arena *a, ...) {
+  bson_t *out = arena_bson(a);
+  bcon_append_ctx_t context;
+  bcon_append_ctx_init(&context);
+  va_list fields;
+  va_start(fields, a);
+  bcon_append_ctx_va(out, &context, &fields);
+  va_end(fields);
+  return out;
+}
+
 bool doc_equal_bytes(const bson_t *a, const bson_t *b) {
   return a->len == b->len && !memcmp(bson_get_data(a), bson_get_data(b), a->len);
 }

@@ -101,6 +101,26 @@ void doc_append_value(bson_t *doc, const char *name, const bson_value_t *v);
 void doc_append_array(bson_t *doc, const char *name, const bson_t *array);
 void doc_append_iter(bson_t *doc, const char *name, const bson_iter_t *it); // name NULL: the element's own
 
+// --- new documents; the arena owns them, and the caller can append more fields ---
+
+// Return a document with one field, such as a filter or the start of a command.
+bson_t *doc_of_str(struct arena *a, const char *name, const char *s); // NULL gives the value null
+bson_t *doc_of_int32(struct arena *a, const char *name, int32_t n);
+bson_t *doc_of_doc(struct arena *a, const char *name, const bson_t *doc);
+bson_t *doc_of_uuid(struct arena *a, const char *name, const uint8_t uuid[16]);
+bson_t *doc_of_value(struct arena *a, const char *name, const bson_value_t *v); // as doc_append_value()
+
+// Returns a copy of `doc`. Unlike the result of doc_copy(), it can grow.
+bson_t *doc_clone(struct arena *a, const bson_t *doc);
+// Returns a copy of `doc` without the top-level fields that the other arguments name.
+#define DOC_WITHOUT(a, doc, ...) doc_without(a, doc, __VA_ARGS__, NULL)
+bson_t *doc_without(struct arena *a, const bson_t *doc, const char *name, ...) __attribute__((sentinel));
+
+// Works like libbson's BCON_NEW(). BCON is slower than appending, so avoid it in code that every request runs.
+#define ARENA_BCON(a, ...) arena_bcon(a, __VA_ARGS__, NULL)
+bson_t *arena_bcon(struct arena *a, ...) __attribute__((sentinel));
+#define BCON_UUID(uuid) BCON_BIN(BSON_SUBTYPE_UUID, uuid, 16)
+
 // Byte-for-byte equality of two documents.
 bool doc_equal_bytes(const bson_t *a, const bson_t *b);
 

@@ -64,8 +64,7 @@ static void append_part(bson_t *to, const char *name, const bson_t *given, const
 
 // {w: 1} becomes {w: 1, wtimeout: 0}.
 static const bson_t *complete(struct arena *a, const bson_t *concern) {
-  bson_t *all = arena_bson(a);
-  bson_concat(all, concern);
+  bson_t *all = doc_clone(a, concern);
   if (bson_empty(concern)) return all;
   if (!doc_has(concern, "w")) BSON_APPEND_INT32(all, "w", 1);
   if (!doc_has(concern, "wtimeout")) BSON_APPEND_INT32(all, "wtimeout", 0);

@@ -60,8 +60,7 @@ bool catalog_find(struct operation *op, struct replica_set *config, const char *
 
 static bool find_by_id(struct operation *op, struct replica_set *config, const char *collection, const char *id,
                        bool confirm_empty, const bson_t **doc, struct error *err) {
-  bson_t *filter = arena_bson(op->arena);
-  bson_append_utf8(filter, "_id", -1, id, -1);
+  bson_t *filter = doc_of_str(op->arena, "_id", id);
   struct list l = {.arena = op->arena};
   struct catalog_query q = {.collection = collection, .filter = filter, .limit = 1, .confirm_empty = confirm_empty};
   if (!catalog_scan(op, config, &q, keep, &l, err)) return false;

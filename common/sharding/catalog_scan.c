@@ -46,15 +46,12 @@ static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *re
 }
 
 static void build_find(bson_t *find, const struct catalog_query *q, const char *level) {
-  bson_t concern;
   bson_append_utf8(find, "find", -1, q->collection, -1);
   bson_append_document(find, "filter", -1, q->filter);
   if (q->sort) bson_append_document(find, "sort", -1, q->sort);
   if (q->limit > 0) bson_append_int64(find, "limit", -1, q->limit);
   bson_append_int32(find, "batchSize", -1, (int32_t)tunables.catalog_batch_documents);
-  bson_append_document_begin(find, "readConcern", -1, &concern);
-  bson_append_utf8(&concern, "level", -1, level, -1);
-  bson_append_document_end(find, &concern);
+  BCON_APPEND(find, "readConcern", "{", "level", BCON_UTF8(level), "}");
 }
 
 static bool call(struct operation *op, const struct scan *s, bson_t *body, bool first, const bson_t **reply,

@@ -393,8 +393,7 @@ const bson_t *session_record_marker(struct arena *a, const bson_t *record) {
 const bson_t *session_record_with_name(struct arena *a, const bson_t *record, const char *ns) {
   bson_t given, reply;
   if (!doc_doc(record, "r", &given) || doc_has(&given, RECORD_NAME_FIELD)) return record;
-  bson_t *named = arena_bson(a);
-  bson_copy_to_excluding_noinit(record, named, "r", NULL);
+  bson_t *named = DOC_WITHOUT(a, record, "r");
   BSON_APPEND_DOCUMENT_BEGIN(named, "r", &reply);
   bson_concat(&reply, &given);
   BSON_APPEND_UTF8(&reply, RECORD_NAME_FIELD, ns);

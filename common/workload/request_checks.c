@@ -307,8 +307,7 @@ static bool check_resume_token(const struct subject *x, const bson_t *options, s
   if (bson_empty(token) || !place_of_token(a, token, &place, &ignored)) return true;
   if (!place.event || place.invalidate || place.fragment != 0) return true;
   if (stream_has_event(x, options, &place)) return true;
-  bson_t *labels = arena_bson(a);
-  BCON_APPEND(labels, "errorLabels", "[", "NonResumableChangeStreamError", "]");
+  bson_t *labels = ARENA_BCON(a, "errorLabels", "[", "NonResumableChangeStreamError", "]");
   error_set(err, ERR_ChangeStreamFatalError, "cannot resume stream; the resume token was not found");
   return error_extra(err, a, labels);
 }

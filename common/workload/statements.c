@@ -195,8 +195,7 @@ static void append_stages(struct bson_array *to, const bson_t *stages) {
 }
 
 static void append_match(struct arena *a, struct bson_array *to, const bson_t *filter) {
-  bson_t *stage = arena_bson(a);
-  BSON_APPEND_DOCUMENT(stage, "$match", filter);
+  bson_t *stage = doc_of_doc(a, "$match", filter);
   bson_array_add(to, stage);
 }
 
@@ -253,8 +252,7 @@ static bool walk_join(struct walk *w, enum method method, const char *from, cons
   struct arena *a = w->arena;
   struct bson_array all = {.bson = arena_bson(a)};
   if (field != NULL) {
-    bson_t *equality = arena_bson(a);
-    BSON_APPEND_INT32(equality, field, 0);
+    bson_t *equality = doc_of_int32(a, field, 0);
     append_match(a, &all, equality);
   }
   if (!bson_empty(filter)) append_match(a, &all, filter);

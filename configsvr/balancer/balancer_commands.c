@@ -15,8 +15,7 @@ static const char *const settings_namespaces[] = {"config.settings"};
 static bool put_setting(struct commit *c, const char *id, const bson_t *set, struct error *err) {
   const bson_t *doc;
   if (!catalog_read_doc(c->cs, c->arena, "config.settings", id, &doc)) {
-    bson_t *fresh = arena_bson(c->arena);
-    bson_append_utf8(fresh, "_id", -1, id, -1);
+    bson_t *fresh = doc_of_str(c->arena, "_id", id);
     doc = fresh;
   }
   return commit_put(c, "config.settings", doc_with(c->arena, doc, set, NULL), err);

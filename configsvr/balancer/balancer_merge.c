@@ -14,9 +14,8 @@ enum { MERGES_PER_SHARD_MAX = 20 }; // commands for one collection on one shard 
 
 static bool merge_on_shard(struct operation *op, struct balancer_term *term, const char *ns, const char *shard,
                            int64_t *merged, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  bson_append_utf8(body, "_configsvrCommitMergeAllChunksOnShard", -1, ns, -1);
-  bson_append_utf8(body, "shard", -1, shard, -1);
+  bson_t *body =
+      ARENA_BCON(op->arena, "_configsvrCommitMergeAllChunksOnShard", BCON_UTF8(ns), "shard", BCON_UTF8(shard));
   append_majority(body);
   int64_t n = 1;
   for (int i = 0; i < MERGES_PER_SHARD_MAX && n > 0; i++) { // each command takes a limited number of chunks

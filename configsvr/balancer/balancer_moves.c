@@ -100,10 +100,8 @@ static bool set_field(struct operation *op, struct balancer_term *term, const ch
 
 static bool mark_jumbo(struct operation *op, struct balancer_term *term, const struct ordered_move *m,
                        struct error *err) {
-  bson_t *filter = arena_bson(op->arena);
-  doc_append_uuid(filter, "uuid", m->collection->uuid);
-  bson_append_document(filter, "min", -1, m->min);
-  bson_append_document(filter, "max", -1, m->max);
+  bson_t *filter = ARENA_BCON(op->arena, "uuid", BCON_UUID(m->collection->uuid), "min", BCON_DOCUMENT(m->min), "max",
+                              BCON_DOCUMENT(m->max));
   if (!set_field(op, term, "chunks", filter, "jumbo", err)) return false;
   view_forget(term, m->collection->ns); // the flag comes without a new version
   log_info("BALANCER", "Marking chunk as jumbo", "namespace:s min:b max:b shard:s", m->collection->ns, m->min, m->max,

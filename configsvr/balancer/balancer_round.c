@@ -268,11 +268,8 @@ static void record_round(struct round *r, const struct error *failure) {
     bson_append_int32(d, "candidateUnshardedCollections", -1, 0);
     bson_append_int32(d, "unshardedCollectionsMoved", -1, 0);
     bson_append_int32(d, "imbalancedCachedCollections", -1, 0);
-    bson_append_document_begin(d, "times", -1, &times);
-    bson_append_int64(&times, "selectionTimeMillis", -1, r->selected_ms);
-    bson_append_int64(&times, "throttleTimeMillis", -1, r->throttled_ms);
-    bson_append_int64(&times, "migrationTimeMillis", -1, r->migrated_ms);
-    bson_append_document_end(d, &times);
+    BCON_APPEND(d, "times", "{", "selectionTimeMillis", BCON_INT64(r->selected_ms), "throttleTimeMillis",
+                BCON_INT64(r->throttled_ms), "migrationTimeMillis", BCON_INT64(r->migrated_ms), "}");
   }
   const char *host = replica_set_primary(r->term->config);
   catalog_log_change(r->op, r->term->config, host ? host : "", "config", "balancer.round", "", d);

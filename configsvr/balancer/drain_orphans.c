@@ -40,10 +40,8 @@ static bool blocks_drain(struct arena *a, const struct balancer_view *v, const s
 // asked again.
 static bool is_read_by_secondary(struct operation *op, struct remotes *remotes, struct replica_set *set, const char *ns,
                                  const struct orphaned_range *o, struct map *silent) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_UTF8(body, "_shardletRangeInUse", ns);
-  BSON_APPEND_DOCUMENT(body, "min", o->min);
-  BSON_APPEND_DOCUMENT(body, "max", o->max);
+  bson_t *body = ARENA_BCON(op->arena, "_shardletRangeInUse", BCON_UTF8(ns), "min", BCON_DOCUMENT(o->min), "max",
+                            BCON_DOCUMENT(o->max));
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = SECONDARY_TIMEOUT_MS};
   for (const char *const *host = replica_set_secondaries(set, op->arena); *host; host++) {
     const bson_t *reply;

@@ -6,8 +6,7 @@
 #include "common/service/requests/command.h"
 
 const bson_t *move_request_command(struct arena *a, const struct move_request *m) {
-  bson_t *body = arena_bson(a);
-  bson_append_utf8(body, "_shardsvrMoveRange", -1, m->collection->ns, -1);
+  bson_t *body = doc_of_str(a, "_shardsvrMoveRange", m->collection->ns);
   bson_append_utf8(body, "toShard", -1, m->to, -1);
   if (m->min) bson_append_document(body, "min", -1, m->min);
   if (m->max) bson_append_document(body, "max", -1, m->max);

@@ -15,8 +15,7 @@ static bool is_draining(const struct balancer_view *v, const char *shard) {
 }
 
 bson_t *obstacle_new(const struct obstacles *o, const char *kind, const char *shard, const char *ns) {
-  bson_t *row = arena_bson(o->arena);
-  BCON_APPEND(row, "kind", BCON_UTF8(kind), "shard", BCON_UTF8(shard));
+  bson_t *row = ARENA_BCON(o->arena, "kind", BCON_UTF8(kind), "shard", BCON_UTF8(shard));
   if (is_draining(o->view, shard)) BSON_APPEND_BOOL(row, "draining", true);
   if (ns) BSON_APPEND_UTF8(row, "ns", ns);
   return row;
@@ -36,8 +35,7 @@ void obstacles_add_all(struct obstacles *o, const struct obstacles *from) {
 }
 
 void obstacles_add_failed_round(struct obstacles *o, const struct error *failure) {
-  bson_t *row = arena_bson(o->arena);
-  BCON_APPEND(row, "kind", "failing round", "error", BCON_UTF8(failure->message));
+  bson_t *row = ARENA_BCON(o->arena, "kind", "failing round", "error", BCON_UTF8(failure->message));
   obstacles_add(o, row);
 }
 

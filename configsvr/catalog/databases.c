@@ -29,8 +29,7 @@ static bool least_loaded(struct operation *op, struct config_server *cs, const c
   if (!catalog_read_shards(cs, op->arena, &shards, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
     if (shards[i].draining) continue;
-    bson_t *list = arena_bson(op->arena);
-    bson_append_int32(list, "listDatabases", -1, 1);
+    bson_t *list = doc_of_int32(op->arena, "listDatabases", 1);
     const bson_t *reply;
     if (!shard_call(op, cs, shards[i].name, "admin", list, true, &reply, err))
       return error_prefix(err, "shard %s", shards[i].name);
@@ -108,9 +107,8 @@ static bool commit_create(struct commit *c, void *args, struct error *err) {
 
 // The primary learns at once what it is; if it does not, its first request tells it.
 static void flush_cache(struct operation *op, struct config_server *cs, const struct create *x) {
-  bson_t *flush = arena_bson(op->arena);
-  bson_append_utf8(flush, "_flushDatabaseCacheUpdates", -1, x->db, -1);
-  bson_append_bool(flush, "syncFromConfig", -1, true);
+  bson_t *flush =
+      ARENA_BCON(op->arena, "_flushDatabaseCacheUpdates", BCON_UTF8(x->db), "syncFromConfig", BCON_BOOL(true));
   const bson_t *reply;
   struct error err = {0};
   if (!shard_call_for(op, cs, x->result.primary, "admin", flush, FLUSH_TIMEOUT_MS, &reply, &err)) {

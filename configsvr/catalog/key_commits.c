@@ -24,8 +24,7 @@ struct key_commit {
 };
 
 static bool refuse(const struct key_commit *x, struct error *err) {
-  bson_t *extra = arena_bson(x->r->op->arena);
-  BSON_APPEND_BOOL(extra, "refused", true);
+  bson_t *extra = ARENA_BCON(x->r->op->arena, "refused", BCON_BOOL(true));
   return error_extra(err, x->r->op->arena, extra);
 }
 
@@ -39,9 +38,7 @@ static bool commit_key(struct commit *c, void *args, struct error *err) {
     error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped and recreated during the operation", x->ns);
     return refuse(x, err);
   }
-  bson_t *details = arena_bson(c->arena);
-  BSON_APPEND_DOCUMENT(details, "oldKey", coll.key);
-  BSON_APPEND_DOCUMENT(details, "newKey", x->key.pattern);
+  bson_t *details = ARENA_BCON(c->arena, "oldKey", BCON_DOCUMENT(coll.key), "newKey", BCON_DOCUMENT(x->key.pattern));
   coll.key = x->key.pattern;
   coll.epoch = x->new_epoch;
   coll.timestamp = c->now;

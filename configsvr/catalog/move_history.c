@@ -18,8 +18,7 @@ enum {
 
 static size_t find_rows(struct config_server *cs, struct arena *a, const char *ns, const bson_t *filter,
                         const char *sort_by, int direction, size_t limit, const bson_t ***rows) {
-  bson_t *sort = arena_bson(a);
-  BSON_APPEND_INT32(sort, sort_by, direction);
+  bson_t *sort = doc_of_int32(a, sort_by, direction);
   return local_find(&cs->node, a, ns, filter, sort, limit, rows);
 }
 
@@ -79,8 +78,7 @@ static bool append_move(const struct inquiry *q, const bson_t *row, struct bson_
   if (committed < q->collection.timestamp) return unknown(q, "its shard key or name has changed since then", err);
   if (!catalog_read_shard(q->cs, q->arena, doc_str(row, "from", ""), &donor, &found, err)) return false;
   if (!found) return unknown(q, "a shard that owned a chunk has been removed", err);
-  bson_t *move = arena_bson(q->arena);
-  bson_copy_to_excluding_noinit(row, move, "_id", "uuid", NULL);
+  bson_t *move = DOC_WITHOUT(q->arena, row, "_id", "uuid");
   bson_array_add(list, move);
   return true;
 }

@@ -65,8 +65,7 @@ static bool commit_membership(struct commit *c, void *args, struct error *err) {
     return error_set(err, ERR_ZoneStillInUse, "cannot remove a shard from zone if a chunk range is associated with it");
   }
   catalog_read_doc(c->cs, c->arena, "config.shards", x->shard, &doc);
-  bson_t *details = arena_bson(c->arena);
-  BCON_APPEND(details, "shard", BCON_UTF8(x->shard), "zone", BCON_UTF8(x->zone));
+  bson_t *details = ARENA_BCON(c->arena, "shard", BCON_UTF8(x->shard), "zone", BCON_UTF8(x->zone));
   return commit_put(c, "config.shards", with_tags(c, doc, &s, x), err) &&
          commit_log(c, x->add ? "addShardToZone" : "removeShardFromZone", "", details, err);
 }

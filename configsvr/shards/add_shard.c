@@ -50,8 +50,7 @@ static bool call(struct operation *op, struct config_server *cs, const char *hos
 
 static bool say_hello(struct operation *op, struct config_server *cs, const char *host, const bson_t **reply,
                       struct error *err) {
-  bson_t *hello = arena_bson(op->arena);
-  bson_append_int32(hello, "hello", -1, 1);
+  bson_t *hello = doc_of_int32(op->arena, "hello", 1);
   cluster_id_append(hello);
   struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = CALL_TIMEOUT_MS, .probe = true};
   return remote_call(op, cs->node.remotes, host, &cmd, reply, err);
@@ -133,11 +132,8 @@ static bool give_identity(struct operation *op, struct config_server *cs, const 
   if (!setup_cluster_id(cs, &cluster)) return error_set(err, ERR_NotYetInitialized, "The cluster has no id yet");
   bson_t *body = arena_bson(op->arena), identity;
   bson_append_int32(body, "_addShard", -1, 1);
-  bson_append_document_begin(body, "shardIdentity", -1, &identity);
-  bson_append_utf8(&identity, "shardName", -1, x->id, -1);
-  bson_append_oid(&identity, "clusterId", -1, &cluster);
-  bson_append_utf8(&identity, "configsvrConnectionString", -1, config_connection_string(op->arena, cs), -1);
-  bson_append_document_end(body, &identity);
+  BCON_APPEND(body, "shardIdentity", "{", "shardName", BCON_UTF8(x->id), "clusterId", BCON_OID(&cluster),
+              "configsvrConnectionString", BCON_UTF8(config_connection_string(op->arena, cs)), "}");
   append_majority(body);
   const bson_t *reply;
   return call(op, cs, x->set.primary, body, &reply, err) || error_prefix(err, "could not make %s a shard", x->set.text);
@@ -158,9 +154,7 @@ static bool give_retry_records(struct operation *op, struct config_server *cs, c
   struct shard_type *shards;
   size_t n;
   if (!catalog_read_shards(cs, op->arena, &shards, &n, err)) return false;
-  bson_t *body = arena_bson(op->arena);
-  bson_append_int32(body, "_shardsvrSendRetryRecords", -1, 1);
-  bson_append_utf8(body, "host", -1, x->set.primary, -1);
+  bson_t *body = ARENA_BCON(op->arena, "_shardsvrSendRetryRecords", BCON_INT32(1), "host", BCON_UTF8(x->set.primary));
   for (size_t i = 0; i < n; i++) {
     struct error why = {0};
     const bson_t *reply;
@@ -254,9 +248,7 @@ static bool commit_add(struct commit *c, void *args, struct error *err) {
   x->overtaken = x->drops != c->cs->database_drops;
   if (x->overtaken) return true;
   s = (struct shard_type){.name = x->id, .host = x->set.host_string, .topology_time = c->now};
-  bson_t *details = arena_bson(c->arena);
-  bson_append_utf8(details, "name", -1, s.name, -1);
-  bson_append_utf8(details, "host", -1, s.host, -1);
+  bson_t *details = ARENA_BCON(c->arena, "name", BCON_UTF8(s.name), "host", BCON_UTF8(s.host));
   return commit_put(c, "config.shards", shard_type_doc(c->arena, &s), err) && put_databases(c, x, err) &&
          commit_log(c, "addShard", "", details, err);
 }

@@ -49,8 +49,7 @@ static bool check_others(struct commit *c, const struct removal *x, const struct
 
 static void find_databases(struct commit *c, struct removal *x) {
   const bson_t **docs;
-  bson_t *primary = arena_bson(c->arena);
-  bson_append_utf8(primary, "primary", -1, x->shard, -1);
+  bson_t *primary = doc_of_str(c->arena, "primary", x->shard);
   x->n_databases = local_find(&c->cs->node, c->arena, "config.databases", primary, NULL, 0, &docs);
   x->databases = arena_alloc(c->arena, (x->n_databases + 1) * sizeof *x->databases);
   for (size_t i = 0; i < x->n_databases; i++) x->databases[i] = doc_str(docs[i], "_id", "");
@@ -77,15 +76,13 @@ static bool find_chunks(struct commit *c, struct removal *x) {
 }
 
 static bool log_row(struct commit *c, const struct removal *x, const char *what, struct error *err) {
-  bson_t *details = arena_bson(c->arena);
-  bson_append_utf8(details, "shard", -1, x->shard, -1);
+  bson_t *details = doc_of_str(c->arena, "shard", x->shard);
   return commit_log(c, what, "", details, err);
 }
 
 static bool start_draining(struct commit *c, struct removal *x, struct error *err) {
   const bson_t *doc;
-  bson_t *set = arena_bson(c->arena);
-  bson_append_bool(set, "draining", -1, true);
+  bson_t *set = ARENA_BCON(c->arena, "draining", BCON_BOOL(true));
   x->state = STARTED;
   catalog_read_doc(c->cs, c->arena, "config.shards", x->shard, &doc);
   return commit_put(c, "config.shards", doc_with(c->arena, doc, set, NULL), err) &&
@@ -152,9 +149,7 @@ static bool ask_for_undecided(struct request *r, struct removal *x, struct error
     if (strcmp(all[i].name, x->shard) == 0) continue;
     bson_t *count = arena_bson(r->op->arena), query;
     bson_append_utf8(count, "count", -1, "preparedTransactions", -1);
-    bson_append_document_begin(count, "query", -1, &query);
-    bson_append_utf8(&query, "coordinator", -1, x->shard, -1);
-    bson_append_document_end(count, &query);
+    BCON_APPEND(count, "query", "{", "coordinator", BCON_UTF8(x->shard), "}");
     const bson_t *reply;
     if (!shard_call(r->op, config_of(r), all[i].name, "config", count, true, &reply, err))
       return error_prefix(err, "shard %s", all[i].name);

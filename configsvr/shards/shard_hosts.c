@@ -83,8 +83,7 @@ static bool check_not_copy(struct operation *op, struct config_server *cs, const
   const char *set, **stored;
   size_t n_stored;
   if (replica_sets_isolated) return true; // The whole cluster is moving, and another one may have the stored hosts.
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "hello", 1);
+  bson_t *body = doc_of_int32(op->arena, "hello", 1);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = HELLO_MS};
   if (!replica_set_parse(op->arena, s->host, &set, &stored, &n_stored, err)) return false;
   for (size_t i = 0; i < n_stored; i++) {

@@ -42,8 +42,7 @@ static struct uri reordered(struct arena *a, const struct uri *uri, const bson_t
 const bson_t *primary_command(struct arena *a, const struct uri *uri, const bson_t *command, struct error *err) {
   int64_t until_ms = clock_mono_ms() + SEARCH_MS;
   struct uri next = *uri;
-  bson_t *question = arena_bson(a);
-  BSON_APPEND_INT32(question, "hello", 1);
+  bson_t *question = doc_of_int32(a, "hello", 1);
   for (size_t attempt = 1;; attempt++) {
     struct error ignored;
     const bson_t *reply = direct_command(a, &next, false, command, err);

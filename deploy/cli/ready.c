@@ -41,8 +41,7 @@ static const char *obstacle(const bson_t *hello) {
 
 static bool check_daemon(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
                          struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "hello", 1);
+  bson_t *body = doc_of_int32(op->arena, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *hello;
   struct error cause;

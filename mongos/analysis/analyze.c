@@ -45,8 +45,8 @@ static const bson_t *counting_pipeline(const struct analysis *x) {
             BCON_NEW("$ifNull", "[", BCON_UTF8(arena_printf(x->arena, "$%s", x->key.paths[i])), BCON_NULL, "]"));
   if (rate < 1) add_new(&stages, BCON_NEW("$match", "{", "$sampleRate", BCON_DOUBLE(rate), "}"));
   add_new(&stages, BCON_NEW("$group", "{", "_id", BCON_ARRAY(values.bson), "n", "{", "$sum", BCON_INT32(1), "}", "}"));
-  bson_t *all = arena_bson(x->arena);
-  BCON_APPEND(all, "_id", BCON_NULL, "documents", "{", "$sum", "$n", "}", "distinct", "{", "$sum", BCON_INT32(1), "}");
+  bson_t *all = ARENA_BCON(x->arena, "_id", BCON_NULL, "documents", "{", "$sum", "$n", "}", "distinct", "{", "$sum",
+                           BCON_INT32(1), "}");
   BCON_APPEND(all, "arrays", "{", "$max", "{", "$anyElementTrue", "{", "$map", "{", "input", "$_id", "in", "{",
               "$isArray", "$$this", "}", "}", "}", "}", "}");
   BCON_APPEND(all, "common", "{", "$topN", "{", "n", BCON_INT32(COMMON_VALUES), "sortBy", "{", "n", BCON_INT32(-1), "}",

@@ -109,8 +109,8 @@ static void take_statements(struct sampler *s, struct sampled *c, const struct r
   bson_t statement;
   if (!request_documents(r, list, &all, &ignored)) return;
   while (c->credit >= 1 && documents_next(&all, &statement)) {
-    bson_t *cmd = arena_bson(r->op->arena);
-    BCON_APPEND(cmd, r->command->name, BCON_UTF8(r->coll), list, "[", BCON_DOCUMENT(&statement), "]");
+    bson_t *cmd =
+        ARENA_BCON(r->op->arena, r->command->name, BCON_UTF8(r->coll), list, "[", BCON_DOCUMENT(&statement), "]");
     s->writes += add(s, c, r, cmd);
   }
 }

@@ -27,8 +27,7 @@ static bool run_clear_jumbo_flag(struct request *r, bson_t *reply, struct error 
     return error_set(err, found == LOOKUP_NO_KEY ? ERR_JUMBO_NO_KEY : ERR_JUMBO_NO_CHUNK, "%s",
                      lookup_text(a, &p, found, &choice));
   }
-  bson_t *body = arena_bson(a);
-  bson_append_utf8(body, "_configsvrClearJumboFlag", -1, ns, -1);
+  bson_t *body = doc_of_str(a, "_configsvrClearJumboFlag", ns);
   bson_append_oid(body, "epoch", -1, &p.routing->collection.epoch);
   bson_append_document(body, "minKey", -1, c.min);
   bson_append_document(body, "maxKey", -1, c.max);

@@ -22,8 +22,7 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
   bson_t key;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_doc(r, "key", &key, err)) return false;
   if (database_is_on_config(db)) return error_set(err, ERR_IllegalOperation, "can't shard system namespaces");
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrCreateCollection", -1, coll, -1);
+  bson_t *body = doc_of_str(r->op->arena, "_shardsvrCreateCollection", coll);
   bson_append_document(body, "shardKey", -1, &key);
   forward_fields(body, r->body, own);
   append_majority_concern(body, r);
@@ -43,8 +42,7 @@ static bool run_create(struct request *r, bson_t *reply, struct error *err) {
     struct broadcast b = {.r = r, .body = forward_body(r, NULL), .create = true, .plain = true, .also_primary = true};
     return broadcast_run(&b, r->ns, reply, err);
   }
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrCreateCollection", -1, r->coll, -1);
+  bson_t *body = doc_of_str(r->op->arena, "_shardsvrCreateCollection", r->coll);
   forward_fields(body, r->body, own);
   append_majority_concern(body, r);
   const bson_t *answer;
@@ -105,8 +103,7 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   if (strcmp(ns, to) == 0) {
     return error_set(err, ERR_IllegalOperation, "Can't rename a collection to itself");
   }
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrRenameCollection", -1, coll, -1);
+  bson_t *body = doc_of_str(r->op->arena, "_shardsvrRenameCollection", coll);
   bson_append_utf8(body, "to", -1, to, -1);
   if (!append_rename_options(r, strcmp(db, to_db) == 0, body, err)) return false;
   bson_t condition;
@@ -181,8 +178,7 @@ static bool run_move_collection(struct request *r, bson_t *reply, struct error *
   const char *ns, *db, *coll, *to;
   if (!shard_name_resolve(r, "toShard", err)) return false;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "toShard", &to, err)) return false;
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrMoveCollection", -1, ns, -1);
+  bson_t *body = doc_of_str(r->op->arena, "_shardsvrMoveCollection", ns);
   bson_append_utf8(body, "toShard", -1, to, -1);
   append_majority_concern(body, r);
   const bson_t *answer;

@@ -17,8 +17,7 @@ static bool run_enable_sharding(struct request *r, bson_t *reply, struct error *
   const char *db;
   if (!shard_name_resolve(r, "primaryShard", err)) return false;
   if (!request_required_str(r, r->name, &db, err)) return false;
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_configsvrCreateDatabase", -1, db, -1);
+  bson_t *body = doc_of_str(r->op->arena, "_configsvrCreateDatabase", db);
   const char *primary = doc_str(r->body, "primaryShard", NULL);
   if (primary != NULL) bson_append_utf8(body, "primaryShardId", -1, primary, -1);
   append_majority_concern(body, r);
@@ -34,8 +33,7 @@ static bool run_drop_database(struct request *r, bson_t *reply, struct error *er
   if (database_is_on_config(r->db)) {
     return error_set(err, ERR_InvalidOptions, "Cannot drop '%s' database via mongos", r->db);
   }
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_int32(body, "_shardsvrDropDatabase", -1, 1);
+  bson_t *body = doc_of_int32(r->op->arena, "_shardsvrDropDatabase", 1);
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, r->db, NULL, false, body, &answer, err);
@@ -49,8 +47,7 @@ static bool run_move_primary(struct request *r, bson_t *reply, struct error *err
   if (!shard_name_resolve(r, "to", err)) return false;
   if (!request_required_str(r, r->name, &db, err) || !request_required_str(r, "to", &to, err)) return false;
   if (database_is_on_config(db)) return error_set(err, ERR_InvalidOptions, "Can't move primary for %s database", db);
-  bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrMovePrimary", -1, db, -1);
+  bson_t *body = doc_of_str(r->op->arena, "_shardsvrMovePrimary", db);
   bson_append_utf8(body, "to", -1, to, -1);
   append_majority_concern(body, r);
   const bson_t *answer;
@@ -172,8 +169,7 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   struct target *targets = arena_alloc(a, (n + 1) * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
   targets[n] = target_config();
-  bson_t *body = arena_bson(a);
-  bson_append_int32(body, "listDatabases", -1, 1);
+  bson_t *body = doc_of_int32(a, "listDatabases", 1);
   struct shard_call *calls = shard_calls_new(a, targets, n + 1, body);
   for (size_t i = 0; i <= n; i++) calls[i].db = "admin";
   n = shard_calls_survey(r, calls, n + 1);

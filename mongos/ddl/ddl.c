@@ -62,8 +62,7 @@ static bson_t *with_key(struct arena *a, const bson_t *body) {
 // Returns a copy of a coordinator's command with the operation's remaining time as its maxTimeMS. The coordinator then
 // observes the deadline even if it cannot see that the router has closed the connection (rule F2 of shardd/ddl/ddl_run.h).
 static bson_t *with_remaining_time(struct operation *op, const bson_t *body) {
-  bson_t *out = arena_bson(op->arena);
-  bson_copy_to_excluding_noinit(body, out, "maxTimeMS", NULL);
+  bson_t *out = DOC_WITHOUT(op->arena, body, "maxTimeMS");
   int64_t left_ms = op->deadline_ms - loop_now_ms(op->loop);
   if (op->deadline_code == ERR_MaxTimeMSExpired && left_ms <= INT32_MAX)
     BSON_APPEND_INT64(out, "maxTimeMS", BSON_MAX(left_ms, 1));
@@ -271,14 +270,12 @@ static size_t confirm_indexes(struct operation *op, const struct broadcast_job *
                               struct shard_call **calls) {
   // An earlier command whose client has left could still drop an index that the shards have now (rule F2).
   struct target coordinator = target_database(p), *targets;
-  bson_t *check = arena_bson(op->arena);
-  BSON_APPEND_UTF8(check, "_shardsvrCheckNoDDL", j->b->r->coll);
+  bson_t *check = doc_of_str(op->arena, "_shardsvrCheckNoDDL", j->b->r->coll);
   *calls = shard_calls_new(op->arena, &coordinator, 1, check);
   shard_call_run(j->b->r, op, *calls, CALL_DDL);
   if (!(*calls)->ok) return has_given_up(op, *calls) ? 1 : 0;
   size_t n = placement_all(op->arena, p, &targets);
-  bson_t *body = arena_bson(op->arena);
-  bson_copy_to_excluding_noinit(j->body, body, "clientOperationKey", "$_onlyIfPresent", NULL);
+  bson_t *body = DOC_WITHOUT(op->arena, j->body, "clientOperationKey", "$_onlyIfPresent");
   BSON_APPEND_BOOL(body, "$_onlyIfPresent", true);
   *calls = shard_calls_new(op->arena, targets, n, body);
   shard_calls_run(j->b->r, op, *calls, n, CALL_DDL);

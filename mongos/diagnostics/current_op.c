@@ -25,9 +25,7 @@ static const bson_t *question(struct arena *a, const bson_t *options) {
   bson_append_document_end(&stage, &asked);
   bson_append_document_end(&pipeline, &stage);
   bson_append_array_end(body, &pipeline);
-  BSON_APPEND_DOCUMENT_BEGIN(body, "cursor", &cursor);
-  BSON_APPEND_INT32(&cursor, "batchSize", INT32_MAX);
-  bson_append_document_end(body, &cursor);
+  BCON_APPEND(body, "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   return body;
 }
 
@@ -98,9 +96,7 @@ static bool run_current_op(struct request *r, bson_t *reply, struct error *err) 
 
 static bool kill_on_shard(struct request *r, const char *shard, int64_t id, bson_t *reply, struct error *err) {
   struct target target = target_unversioned(shard);
-  bson_t *body = arena_bson(r->op->arena);
-  BSON_APPEND_INT32(body, "killOp", 1);
-  BSON_APPEND_INT64(body, "op", id);
+  bson_t *body = ARENA_BCON(r->op->arena, "killOp", BCON_INT32(1), "op", BCON_INT64(id));
   struct shard_call *call = shard_calls_new(r->op->arena, &target, 1, body);
   shard_call_run(r, r->op, call, CALL_READ);
   struct placement none = {.kind = PLACE_NOWHERE, .ns = "admin", .db = "admin"};

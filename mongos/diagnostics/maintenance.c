@@ -61,8 +61,7 @@ struct undoing {
 static void undo_lock(struct operation *op, void *arg) {
   struct undoing *u = arg;
   struct error err = {0};
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "fsyncUnlock", 1);
+  bson_t *body = doc_of_int32(op->arena, "fsyncUnlock", 1);
   if (!ask(op, u->rt, u->shard, body, arena_bson(op->arena), &err))
     log_warn("SHARDING", "A shard may still be locked by an fsync that failed", "shard:s error:e", u->shard, &err);
   bson_free(u->shard);

@@ -81,8 +81,7 @@ bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages,
   out->filter = routing.filter;
   if (!routing.held_by_collation) return true;
   struct aggregate_plan *variants = arena_alloc(a, 2 * sizeof *variants);
-  bson_t *simple = arena_bson(a);
-  BCON_APPEND(simple, "collation", "{", "locale", "simple", "}");
+  bson_t *simple = ARENA_BCON(a, "collation", "{", "locale", "simple", "}");
   if (!aggregate_plan(op, a, stages, let, simple, &variants[1], err)) return false;
   out->variants = variants[1].variants = variants;
   variants[0] = *out;

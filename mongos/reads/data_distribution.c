@@ -93,9 +93,7 @@ bool data_distribution(struct request *r, const bson_t ***rows, size_t *n, struc
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;
   bson_t *filter = arena_bson(a), *sort = arena_bson(a), not_true;
-  bson_append_document_begin(filter, "unsplittable", -1, &not_true);
-  bson_append_bool(&not_true, "$ne", -1, true);
-  bson_append_document_end(filter, &not_true);
+  BCON_APPEND(filter, "unsplittable", "{", "$ne", BCON_BOOL(true), "}");
   bson_append_int32(sort, "_id", -1, 1);
   const bson_t **collections;
   size_t n_collections;

@@ -76,28 +76,20 @@ static const char *stage_of(const struct explain_job *j, size_t n) {
 
 // As a shard explains a collection that it has not.
 static void append_nothing_done(bson_t *reply) {
-  bson_t stats, stage;
+  bson_t stats;
   bson_append_document_begin(reply, "executionStats", -1, &stats);
   bson_append_bool(&stats, "executionSuccess", -1, true);
   bson_append_int32(&stats, "nReturned", -1, 0);
   bson_append_int32(&stats, "executionTimeMillis", -1, 0);
   bson_append_int32(&stats, "totalKeysExamined", -1, 0);
   bson_append_int32(&stats, "totalDocsExamined", -1, 0);
-  bson_append_document_begin(&stats, "executionStages", -1, &stage);
-  bson_append_utf8(&stage, "stage", -1, "EOF", -1);
-  bson_append_int32(&stage, "nReturned", -1, 0);
-  bson_append_document_end(&stats, &stage);
+  BCON_APPEND(&stats, "executionStages", "{", "stage", BCON_UTF8("EOF"), "nReturned", BCON_INT32(0), "}");
   bson_append_document_end(reply, &stats);
 }
 
 static void explain_nothing(struct explain_job *j, const struct placement *p) {
-  bson_t planner, plan;
-  bson_append_document_begin(j->reply, "queryPlanner", -1, &planner);
-  bson_append_utf8(&planner, "namespace", -1, p->ns, -1);
-  bson_append_document_begin(&planner, "winningPlan", -1, &plan);
-  bson_append_utf8(&plan, "stage", -1, "EOF", -1);
-  bson_append_document_end(&planner, &plan);
-  bson_append_document_end(j->reply, &planner);
+  BCON_APPEND(j->reply, "queryPlanner", "{", "namespace", BCON_UTF8(p->ns), "winningPlan", "{", "stage",
+              BCON_UTF8("EOF"), "}", "}");
   if (strcmp(doc_str(j->r->body, "verbosity", "allPlansExecution"), "queryPlanner") != 0) append_nothing_done(j->reply);
   explain_append_common(j->r, &j->inner, j->reply);
 }

@@ -143,8 +143,7 @@ static bool set_up_merge(struct find_job *j, const struct placement *p, struct r
   cursor_set_window(c, w->skip, w->limit);
   if (doc_bool(j->r->body, "noCursorTimeout", false)) cursor_set_no_timeout(c);
   if (!w->has_sort && !w->by_distance) return true;
-  bson_t *distance = arena_bson(a);
-  bson_append_int32(distance, "distance", -1, 1);
+  bson_t *distance = doc_of_int32(a, "distance", 1);
   const bson_t *pattern = w->has_sort ? doc_copy(a, &w->sort) : distance;
   const struct collation *collation;
   struct sort *sort = sort_parse(a, pattern, err);

@@ -14,8 +14,7 @@
 // A statement of a transaction has left its session's fields with the router (transactions_enter()).
 static const bson_t *in_transaction(const struct request *r, const bson_t *command) {
   if (!r->autocommit_given) return command;
-  bson_t *body = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(command, body, "lsid", "txnNumber", "autocommit", "readConcern", NULL);
+  bson_t *body = DOC_WITHOUT(r->op->arena, command, "lsid", "txnNumber", "autocommit", "readConcern");
   bson_append_document(body, "lsid", -1, &r->lsid_doc);
   bson_append_int64(body, "txnNumber", -1, r->txn_number);
   bson_append_bool(body, "autocommit", -1, false);

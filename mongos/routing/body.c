@@ -42,8 +42,7 @@ const bson_t *body_collated(struct arena *a, const struct placement *p, const bs
   if (!inherited && reply && doc_doc(reply, "$defaultCollation", &theirs)) inherited = &theirs;
   if (!spec) spec = arena_bson(a);
   if (!inherited || (doc_doc(spec, "collation", &own) && !bson_empty(&own))) return spec;
-  bson_t *out = arena_bson(a);
-  bson_copy_to_excluding_noinit(spec, out, "collation", NULL);
+  bson_t *out = DOC_WITHOUT(a, spec, "collation");
   bson_append_document(out, "collation", -1, inherited);
   return out;
 }

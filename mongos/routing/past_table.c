@@ -72,9 +72,8 @@ static bool build(struct entry *e, const struct routing *routing, const bson_t *
 static struct entry *load(struct operation *op, struct router *rt, struct routing *routing, uint64_t time,
                           struct error *err) {
   const bson_t *reply;
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "_configsvrGetChunkMoves", BCON_UTF8(routing->ns), "epoch",
-              BCON_OID(&routing->collection.epoch));
+  bson_t *command = ARENA_BCON(op->arena, "_configsvrGetChunkMoves", BCON_UTF8(routing->ns), "epoch",
+                               BCON_OID(&routing->collection.epoch));
   doc_append_ts(command, "after", time);
   if (!config_call(op, rt, "admin", command, true, &reply, err)) return NULL;
   struct arena *a = arena_new();

@@ -26,8 +26,7 @@ bool database_is_on_config(const char *db) {
 }
 
 static bool create_database(struct operation *op, void *rt, const char *db, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  bson_append_utf8(body, "_configsvrCreateDatabase", -1, db, -1);
+  bson_t *body = doc_of_str(op->arena, "_configsvrCreateDatabase", db);
   append_majority(body);
   const bson_t *reply;
   return config_call(op, rt, "admin", body, true, &reply, err);
@@ -163,9 +162,7 @@ static struct target *one_target(struct arena *a, struct target t, size_t *n) {
 // MongoDB's router uses the value of $$NOW only to target pipelines and writes.
 static const bson_t *variables_for_targeting(struct arena *a, const bson_t *command, const bson_t *let) {
   if (!doc_has(command, "find") && !doc_has(command, "count") && !doc_has(command, "distinct")) return let;
-  bson_t *others = arena_bson(a);
-  bson_copy_to_excluding_noinit(let, others, "NOW", NULL);
-  return others;
+  return DOC_WITHOUT(a, let, "NOW");
 }
 
 bool placement_targets(struct arena *a, const struct placement *p, const struct filter_spec *f, struct target **out,

@@ -47,8 +47,7 @@ const bson_t *call_reply_for_client(struct arena *a, const char *shard, const bs
   call_failure_for_client(&err, shard, reply);
   bool unlabelled = retry_label_is_withheld(err.code);
   if (err.code == code && !unlabelled) return reply;
-  bson_t *changed = arena_bson(a);
-  bson_copy_to_excluding_noinit(reply, changed, "writeConcernError", unlabelled ? "errorLabels" : NULL, NULL);
+  bson_t *changed = DOC_WITHOUT(a, reply, "writeConcernError", unlabelled ? "errorLabels" : NULL);
   concern_error_append(changed, concern, &err);
   return changed;
 }

@@ -92,8 +92,7 @@ static void record_rejection(struct operation *op, const struct request *r, cons
     log_info("SHARDING", "A shard rejected a stale version",
              "error:s command:s namespace:s shard:s routerVersion:s shardVersion:s reason:s", error, r->name, ns, shard,
              v.sent, v.wanted, err->message);
-  bson_t *stale = arena_bson(a);
-  BCON_APPEND(stale, "ns", BCON_UTF8(ns), "shard", BCON_UTF8(shard), "reason", BCON_UTF8(err->message));
+  bson_t *stale = ARENA_BCON(a, "ns", BCON_UTF8(ns), "shard", BCON_UTF8(shard), "reason", BCON_UTF8(err->message));
   if (v.sent) BSON_APPEND_UTF8(stale, "sent", v.sent);
   if (v.wanted) BSON_APPEND_UTF8(stale, "wanted", v.wanted);
   if (call->host) trace_explain_refusal(op, call->host, err->code, stale);

@@ -37,8 +37,7 @@ static bool ask(struct operation *op, struct asking *x, size_t i, const bson_t *
 static void ping(struct operation *op, size_t i, void *ctx) {
   struct asking *x = ctx;
   const bson_t *reply;
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "ping", 1);
+  bson_t *body = doc_of_int32(op->arena, "ping", 1);
   if (!ask(op, x, i, body, &reply))
     x->applied[i] = UINT64_MAX; // it is not asked a second time
   else if (doc_timestamp(reply, "operationTime", &x->applied[i]) && x->applied[i] > x->time)

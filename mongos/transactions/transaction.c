@@ -51,8 +51,7 @@ void transaction_append_id(const struct transaction *t, bson_t *body) {
 
 bson_t *transaction_body(const struct transaction *t, struct arena *a, bson_t *body) {
   if (t->for_client == NULL) return body; // transactions_enter() has removed the client's fields
-  bson_t *own = arena_bson(a);
-  bson_copy_to_excluding_noinit(body, own, "lsid", "txnNumber", "readConcern", "writeConcern", NULL);
+  bson_t *own = DOC_WITHOUT(a, body, "lsid", "txnNumber", "readConcern", "writeConcern");
   bson_append_document(own, "forClient", -1, t->for_client);
   return own;
 }

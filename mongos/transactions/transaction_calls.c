@@ -36,8 +36,7 @@ bool transaction_call_shard(struct operation *op, struct router *rt, const char 
 // --- abort ---
 
 static bson_t *abort_body(struct arena *a, const struct transaction *t) {
-  bson_t *body = arena_bson(a);
-  bson_append_int32(body, "abortTransaction", -1, 1);
+  bson_t *body = doc_of_int32(a, "abortTransaction", 1);
   transaction_append_id(t, body);
   return body;
 }

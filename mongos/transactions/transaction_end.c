@@ -141,8 +141,7 @@ bool transaction_commit(struct request *r, bson_t *reply, struct error *err) {
 // Requests the delivery of the decision from each shard that is known to have committed. Only the coordinator has one.
 static bool deliver_recovered(struct request *r, bson_t *reply, struct error *err) {
   const struct transaction *t = r->transaction;
-  bson_t *body = arena_bson(r->op->arena);
-  BCON_APPEND(body, "coordinateCommitTransaction", BCON_INT32(1), "participants", "[", "]");
+  bson_t *body = ARENA_BCON(r->op->arena, "coordinateCommitTransaction", BCON_INT32(1), "participants", "[", "]");
   transaction_append_id(t, body);
   concern_append_limit(body, operation_concern(r->op)->limit_ms);
   for (size_t i = 0; i < t->n; i++) {
@@ -159,8 +158,7 @@ static bool deliver_recovered(struct request *r, bson_t *reply, struct error *er
 // Returns a commit that only queries the outcome. No open transaction has executed zero statements, so this request
 // aborts an open transaction instead of committing it (rule T6).
 static bson_t *outcome_query(struct arena *a, const struct transaction *t) {
-  bson_t *body = arena_bson(a);
-  bson_append_int32(body, "commitTransaction", -1, 1);
+  bson_t *body = doc_of_int32(a, "commitTransaction", 1);
   bson_append_int64(body, "statements", -1, 0);
   transaction_append_id(t, body);
   return body;

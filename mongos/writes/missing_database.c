@@ -18,8 +18,7 @@ bool missing_database_check_retry(struct request *r, const char *db, struct erro
   size_t n;
   if (!r->has_txn_number || r->transaction != NULL) return true;
   if (!shard_registry_all(op, rt->shards, false, &shards, &n, err)) return false;
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_INT32(cmd, "_shardsvrNewestTxnNumber", 1);
+  bson_t *cmd = doc_of_int32(op->arena, "_shardsvrNewestTxnNumber", 1);
   doc_append_uuid(cmd, "session", r->lsid);
   for (size_t i = 0; i < n; i++) {
     struct error ignored;

@@ -124,8 +124,7 @@ static bool rest(struct operation *op, int n, struct error *err) {
 
 static void add_concern(struct arena *a, struct shard_call *call, const bson_t *concern) {
   if (bson_empty(concern)) return;
-  bson_t *reply = arena_bson(a);
-  bson_concat(reply, call->reply);
+  bson_t *reply = doc_clone(a, call->reply);
   bson_concat(reply, concern);
   call->reply = reply;
 }

@@ -63,8 +63,7 @@ bool two_phase_may_wait(const struct request *r) {
 }
 
 bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe) {
-  bson_t *copy = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(probe, copy, "writeConcern", NULL);
+  bson_t *copy = DOC_WITHOUT(r->op->arena, probe, "writeConcern");
   BCON_APPEND(copy, "writeConcern", "{", "w", BCON_INT32(1), "wtimeout", BCON_INT64(operation_concern(r->op)->limit_ms),
               "}");
   return copy;
@@ -74,8 +73,7 @@ const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bs
   bson_t given;
   const bson_t *let = doc_doc(command, "let", &given) ? &given : NULL, *seeded = random_seed_add(a, filter, let);
   if (seeded == let) return command;
-  bson_t *copy = arena_bson(a);
-  bson_copy_to_excluding_noinit(command, copy, "let", NULL);
+  bson_t *copy = DOC_WITHOUT(a, command, "let");
   BSON_APPEND_DOCUMENT(copy, "let", seeded);
   return copy;
 }
@@ -207,8 +205,7 @@ const bson_t *two_phase_filter(struct arena *a, const bson_t *filter, const stru
 }
 
 const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter) {
-  bson_t *none = arena_bson(a);
-  BCON_APPEND(none, "_id", "{", "$in", "[", "]", "}");
+  bson_t *none = ARENA_BCON(a, "_id", "{", "$in", "[", "]", "}");
   // Without its $text, a statement that uses the text score would be rejected.
   if (memmem(bson_get_data(filter), filter->len, "$text", sizeof "$text"))
     BCON_APPEND(none, "$and", "[", BCON_DOCUMENT(filter), "]");

@@ -36,8 +36,7 @@ static const bson_t *statement_with(const struct two_phase *t, const bson_t *fil
 }
 
 static bson_t *command_for(const struct two_phase *t, bool begins) {
-  bson_t *body = arena_bson(t->r->op->arena);
-  bson_concat(body, t->base);
+  bson_t *body = doc_clone(t->r->op->arena, t->base);
   if (t->r->has_txn_number) {
     bson_t ids;
     bson_append_array_begin(body, "stmtIds", -1, &ids);

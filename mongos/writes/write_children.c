@@ -71,8 +71,7 @@ static bool any_only_one(const struct execution *x, const struct batch_child *c)
 }
 
 static bson_t *child_body(const struct execution *x, const struct batch_child *c) {
-  bson_t *body = arena_bson(x->r->op->arena);
-  bson_concat(body, x->w->base);
+  bson_t *body = doc_clone(x->r->op->arena, x->w->base);
   // The shard says of each statement whether it found a document (common/node/crud/write_batch.h).
   if (any_only_one(x, c)) bson_append_int64(body, "matchedOf", -1, (int64_t)c->n);
   if (x->w->kind == WRITE_UPDATE && x->w->alone) moved_expect(x->r, body);

@@ -88,8 +88,7 @@ static bool look_for_key(void *ctx, const void *name, size_t len, void *spec) {
 
 static bool check_key_index(struct operation *op, struct tracked *t, size_t shard, struct error *err) {
   struct check *c = t->check;
-  bson_t *body = arena_bson(t->arena);
-  BSON_APPEND_UTF8(body, "listIndexes", t->name);
+  bson_t *body = doc_of_str(t->arena, "listIndexes", t->name);
   t->indexes[shard] = list(op, c, shard, body, err);
   if (!t->indexes[shard]) return false;
   if (!t->has_key_index) map_each(t->indexes[shard], look_for_key, t);
@@ -202,8 +201,7 @@ static bool check_database(struct operation *op, struct check *c, struct error *
     return false;
   c->listed = arena_alloc(op->arena, c->shards.n * sizeof *c->listed);
   for (size_t i = 0; i < c->shards.n; i++) {
-    bson_t *body = arena_bson(op->arena);
-    BCON_APPEND(body, "listCollections", BCON_INT32(1), "rawData", BCON_BOOL(true));
+    bson_t *body = ARENA_BCON(op->arena, "listCollections", BCON_INT32(1), "rawData", BCON_BOOL(true));
     if (c->r->coll) BCON_APPEND(body, "filter", "{", "name", BCON_UTF8(c->r->coll), "}");
     c->listed[i] = list(op, c, i, body, err);
     if (!c->listed[i]) return false;

@@ -4,10 +4,8 @@
 #include "common/bson/doc.h"
 
 void create_log_start(struct operation *op, struct shard *sh, const char *what, const char *ns, const bson_t *key) {
-  bson_t *details = arena_bson(op->arena);
-  BSON_APPEND_DOCUMENT(details, "shardKey", key);
-  BSON_APPEND_UTF8(details, "collection", ns);
-  BSON_APPEND_UTF8(details, "primary", sh->name);
+  bson_t *details = ARENA_BCON(op->arena, "shardKey", BCON_DOCUMENT(key), "collection", BCON_UTF8(ns), "primary",
+                               BCON_UTF8(sh->name));
   log_change_later(op, sh, what, ns, details);
 }
 

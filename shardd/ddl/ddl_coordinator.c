@@ -34,11 +34,7 @@ const char *ddl_owner(struct arena *a, const char *type, const uint8_t uuid[16])
 // --- documents ---
 
 static void append_id(bson_t *doc, const char *ns, const char *type) {
-  bson_t id;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "_id", &id);
-  BSON_APPEND_UTF8(&id, "namespace", ns);
-  BSON_APPEND_UTF8(&id, "operationType", type);
-  bson_append_document_end(doc, &id);
+  BCON_APPEND(doc, "_id", "{", "namespace", BCON_UTF8(ns), "operationType", BCON_UTF8(type), "}");
 }
 
 bson_t *ddl_document(struct arena *a, const char *ns, const char *type) {
@@ -70,8 +66,7 @@ bool ddl_tell(struct operation *op, struct shard *sh, const bson_t *doc, const s
     write_abandon(w);
     return true;
   }
-  bson_t *told = arena_bson(op->arena);
-  bson_concat(told, now);
+  bson_t *told = doc_clone(op->arena, now);
   BSON_APPEND_BOOL(told, "told", true);
   change_tell(write_changes(w), news->what, news->uuid, news->from, news->to, news->drop_target);
   return local_put(&sh->node, w, DDL_NS, told, err) && write_commit(op, w, err);
@@ -426,8 +421,7 @@ static void answer_branch(struct operation *op, size_t i, void *ctx) {
 }
 
 bool ddl_check_answers(struct operation *op, struct shard *sh, const struct shard_list *shards, struct error *err) {
-  bson_t *ping = arena_bson(op->arena);
-  BSON_APPEND_INT32(ping, "ping", 1);
+  bson_t *ping = doc_of_int32(op->arena, "ping", 1);
   struct calls c = {.sh = sh, .shards = shards, .cmd = ping, .needs_majorities = ddl_needs_majorities(op, sh)};
   if (shards->n) op_parallel(op, shards->n, answer_branch, &c);
   if (!c.error.code) return true;
@@ -439,10 +433,8 @@ bool ddl_check_answers(struct operation *op, struct shard *sh, const struct shar
 
 bool ddl_block(struct operation *op, struct shard *sh, const struct shard_list *shards, const char *ns,
                const char *owner, bool block, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrParticipantBlock", ns);
-  BSON_APPEND_UTF8(cmd, "blockType", block ? "ReadsAndWrites" : "Unblock");
-  BSON_APPEND_UTF8(cmd, "reason", owner);
+  bson_t *cmd = ARENA_BCON(op->arena, "_shardsvrParticipantBlock", BCON_UTF8(ns), "blockType",
+                           BCON_UTF8(block ? "ReadsAndWrites" : "Unblock"), "reason", BCON_UTF8(owner));
   append_majority(cmd);
   return ddl_call(op, sh, shards, cmd, err);
 }

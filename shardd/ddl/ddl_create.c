@@ -93,8 +93,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *ns, 
   const struct collection *c = store_collection_by_uuid(sh->node.store, uuid);
   if (c && c->collation_spec) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", c->collation_spec);
   if (c && doc_doc(c->options, "timeseries", &view)) {
-    bson_t *fields = arena_bson(op->arena);
-    bson_concat(fields, &view);
+    bson_t *fields = doc_clone(op->arena, &view);
     if (collection_sorts_meta(c)) BSON_APPEND_BOOL(fields, SORTS_META_FIELD, true);
     BSON_APPEND_DOCUMENT(cmd, "timeseriesFields", fields);
   }
@@ -138,9 +137,7 @@ static bool take_back(struct operation *op, struct shard *sh, const char *ns, co
   struct shard_list others;
   bson_t key;
   other_owners(op->arena, sh, doc, &others);
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrDropCollectionParticipant", ns);
-  doc_append_uuid(cmd, "uuid", uuid);
+  bson_t *cmd = ARENA_BCON(op->arena, "_shardsvrDropCollectionParticipant", BCON_UTF8(ns), "uuid", BCON_UUID(uuid));
   return ddl_call(op, sh, &others, cmd, err) &&
          (!doc_doc(doc, "shardKeyBefore", &key) ||
           local_collection_set_shard_key(op, sh, ns, uuid, doc_copy(op->arena, &key), err));
@@ -237,8 +234,7 @@ static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_c
 // lock. wait false: err OrphanedRangeCleanUpFailed where one is left.
 static bool no_deletions(struct operation *op, struct shard *sh, const char *ns, bool wait, struct error *err) {
   struct shard_list all;
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "cleanupOrphaned", ns);
+  bson_t *cmd = doc_of_str(op->arena, "cleanupOrphaned", ns);
   if (!wait) BSON_APPEND_BOOL(cmd, "justLook", true);
   return ddl_all_shards(op, sh, &all, err) && ddl_call(op, sh, &all, cmd, err);
 }

@@ -38,19 +38,15 @@
 
 static bool tell_config(struct operation *op, struct shard *sh, const char *ns, const uint8_t uuid[16],
                         struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_configsvrCommitDropCollection", ns);
-  doc_append_uuid(cmd, "uuid", uuid);
+  bson_t *cmd = ARENA_BCON(op->arena, "_configsvrCommitDropCollection", BCON_UTF8(ns), "uuid", BCON_UUID(uuid));
   append_majority(cmd);
   return ddl_send_to_config(op, sh, cmd, NULL, err);
 }
 
 static bool drop_on_all(struct operation *op, struct shard *sh, const struct shard_list *all, const char *ns,
                         const uint8_t uuid[16], struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrDropCollectionParticipant", ns);
-  doc_append_uuid(cmd, "uuid", uuid);
-  BSON_APPEND_UTF8(cmd, "primary", sh->name);
+  bson_t *cmd = ARENA_BCON(op->arena, "_shardsvrDropCollectionParticipant", BCON_UTF8(ns), "uuid", BCON_UUID(uuid),
+                           "primary", BCON_UTF8(sh->name));
   append_majority(cmd);
   return ddl_call(op, sh, all, cmd, err);
 }
@@ -101,8 +97,7 @@ bool ddl_resume_drop(struct operation *op, struct shard *sh, const char *ns, con
   if (!set_blocked(op, sh, ns, doc, true, err)) return false;
   if (doc_has(doc, UNDECIDED) && !ddl_recorded(op->arena, sh, namespace_database(op->arena, ns), DROP_DATABASE))
     return set_blocked(op, sh, ns, doc, false, err) && ddl_discard(op, sh, ns, DROP, err);
-  bson_t *decided = arena_bson(op->arena);
-  bson_copy_to_excluding_noinit(doc, decided, UNDECIDED, NULL);
+  bson_t *decided = DOC_WITHOUT(op->arena, doc, UNDECIDED);
   return commit_steps(op, sh, ns, decided, refused, err);
 }
 
@@ -135,9 +130,7 @@ static bool drop_tracked(struct operation *op, struct shard *sh, const struct ro
 static void log_start(struct operation *op, struct shard *sh, const struct routing *r) {
   bson_t *details = arena_bson(op->arena), uuid;
   if (r->tracked) {
-    BSON_APPEND_DOCUMENT_BEGIN(details, "collectionUUID", &uuid);
-    doc_append_uuid(&uuid, "uuid", r->collection.uuid);
-    bson_append_document_end(details, &uuid);
+    BCON_APPEND(details, "collectionUUID", "{", "uuid", BCON_UUID(r->collection.uuid), "}");
   }
   log_change_later(op, sh, "dropCollection.start", r->ns, details);
 }
@@ -236,8 +229,7 @@ static bool drop_tracked_of(struct operation *op, struct shard *sh, const char *
 static bool call_all(struct operation *op, struct shard *sh, const char *command, const char *db,
                      const struct database_version *v, struct error *err) {
   struct shard_list all;
-  bson_t *cmd = arena_bson(op->arena);
-  bson_append_utf8(cmd, command, -1, db, -1);
+  bson_t *cmd = doc_of_str(op->arena, command, db);
   database_version_append(cmd, "dbVersion", v);
   BSON_APPEND_UTF8(cmd, "primary", sh->name);
   return ddl_all_shards(op, sh, &all, err) && ddl_call(op, sh, &all, cmd, err);
@@ -254,8 +246,7 @@ static bool spread_records(struct operation *op, struct shard *sh, const char *d
 
 static bool tell_config_of_database(struct operation *op, struct shard *sh, const char *db,
                                     const struct database_version *v, const bson_t *informed, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_configsvrCommitDropDatabase", db);
+  bson_t *cmd = doc_of_str(op->arena, "_configsvrCommitDropDatabase", db);
   database_version_append(cmd, "version", v);
   BSON_APPEND_DOCUMENT(cmd, "informed", informed);
   append_majority(cmd);

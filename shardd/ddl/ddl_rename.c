@@ -88,8 +88,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *from
 
 static bool rename_on_all(struct operation *op, struct shard *sh, const struct shard_list *all, const char *from,
                           const char *to, const uint8_t uuid[16], struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrRenameCollectionParticipant", from);
+  bson_t *cmd = doc_of_str(op->arena, "_shardsvrRenameCollectionParticipant", from);
   BSON_APPEND_UTF8(cmd, "to", to);
   doc_append_uuid(cmd, "uuid", uuid);
   BSON_APPEND_UTF8(cmd, "primary", sh->name);
@@ -121,8 +120,7 @@ static bool is_decided(const bson_t *doc) {
 static bool check_on_all(struct operation *op, struct shard *sh, const char *from, const bson_t *doc,
                          const struct found *target, struct error *refused, struct error *err) {
   struct shard_list all;
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrCheckRename", from);
+  bson_t *cmd = doc_of_str(op->arena, "_shardsvrCheckRename", from);
   bson_copy_to_excluding_noinit(doc, cmd, "_id", "clientOperationKey", NULL);
   BSON_APPEND_UTF8(cmd, "targetOwner", target->owner);
   if (!ddl_all_shards(op, sh, &all, err)) return false;
@@ -165,8 +163,7 @@ static bool decide(struct operation *op, struct shard *sh, const char *from, con
     return true;
   if (!check_on_all(op, sh, from, *doc, &target, refused, err)) return false;
   if (refused->code || !ddl_decide(op, sh, refused)) return true;
-  bson_t *decided = arena_bson(op->arena);
-  bson_concat(decided, *doc);
+  bson_t *decided = doc_clone(op->arena, *doc);
   BSON_APPEND_BOOL(decided, "decided", true);
   if (target.tracked) doc_append_uuid(decided, "targetUUID", target.uuid);
   if (target.exists) doc_append_uuid(decided, "dropped", target.uuid);
@@ -223,9 +220,7 @@ static bool check_databases(struct operation *op, struct shard *sh, const char *
 }
 
 static void log_rename(struct operation *op, struct shard *sh, const char *what, const char *from, const char *to) {
-  bson_t *details = arena_bson(op->arena);
-  BSON_APPEND_UTF8(details, "source", from);
-  BSON_APPEND_UTF8(details, "destination", to);
+  bson_t *details = ARENA_BCON(op->arena, "source", BCON_UTF8(from), "destination", BCON_UTF8(to));
   log_change(op, sh, what, from, details);
 }
 

@@ -219,8 +219,7 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
   struct shard *sh = shard_of(r);
   struct arena *a = arena_new();
   struct job *j = arena_zalloc(a, sizeof *j);
-  bson_t *body = arena_bson(a);
-  bson_copy_to_excluding_noinit(r->body, body, "writeConcern", NULL); // the job must not wait for it under a DDL lock
+  bson_t *body = DOC_WITHOUT(a, r->body, "writeConcern"); // the job must not wait for it under a DDL lock
   *j = (struct job){.sh = sh,
                     .arena = a,
                     .command = r->command,

@@ -40,9 +40,7 @@ struct move {
 };
 
 static const bson_t *id_key(struct arena *a, bson_type_t type) {
-  bson_t *key = arena_bson(a);
-  doc_append_value(key, "_id", &(bson_value_t){.value_type = type, .value.v_int32 = 1});
-  return key;
+  return doc_of_value(a, "_id", &(bson_value_t){.value_type = type, .value.v_int32 = 1});
 }
 
 // --- step 1 ---
@@ -97,8 +95,7 @@ static bool track(struct operation *op, struct move *m, struct error *err) {
 // --- step 2 ---
 
 static bool ask_owner(struct operation *op, const struct move *m, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrMoveRange", m->ns);
+  bson_t *cmd = doc_of_str(op->arena, "_shardsvrMoveRange", m->ns);
   BSON_APPEND_UTF8(cmd, "toShard", m->to);
   BSON_APPEND_DOCUMENT(cmd, "min", id_key(op->arena, BSON_TYPE_MINKEY));
   BSON_APPEND_DOCUMENT(cmd, "max", id_key(op->arena, BSON_TYPE_MAXKEY));

@@ -111,8 +111,7 @@ static bool tell_new_primary(struct operation *op, const struct move_primary *m,
   for (size_t i = 0; i < l.n; i++) {
     const struct collection *c = ddl_namespace(m->sh->node.store, l.ns[i]);
     if (!c) continue;
-    bson_t *cmd = arena_bson(op->arena);
-    BSON_APPEND_UTF8(cmd, "_shardsvrCreateCollectionParticipant", l.ns[i]);
+    bson_t *cmd = doc_of_str(op->arena, "_shardsvrCreateCollectionParticipant", l.ns[i]);
     collection_plan_append(cmd, c);
     BSON_APPEND_BOOL(cmd, "unlessThere", true);
     append_majority(cmd);

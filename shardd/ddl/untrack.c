@@ -35,8 +35,7 @@ static bool ask_primary(struct operation *op, const struct untracking *u, struct
   bool wanted;
   if (!look(op, u, &db, &wanted, err)) return false;
   if (!wanted) return true;
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrUntrackUnshardedCollection", strchr(u->ns, '.') + 1);
+  bson_t *cmd = doc_of_str(op->arena, "_shardsvrUntrackUnshardedCollection", strchr(u->ns, '.') + 1);
   database_version_append(cmd, "databaseVersion", &db.version);
   return peer_call(op, u->sh, db.primary, namespace_database(op->arena, u->ns), cmd, PEER_TIMEOUT_MS, true, NULL, err);
 }

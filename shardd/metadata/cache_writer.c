@@ -98,10 +98,7 @@ static bool put_collection(struct operation *op, struct shard *sh, struct write 
 static bool delete_covered(struct operation *op, struct shard *sh, struct write *w, const char *ns,
                            const struct row *row, struct error *err) {
   bson_t *filter = arena_bson(op->arena), range;
-  BSON_APPEND_DOCUMENT_BEGIN(filter, "_id", &range);
-  BSON_APPEND_DOCUMENT(&range, "$gt", row->min);
-  BSON_APPEND_DOCUMENT(&range, "$lt", row->max);
-  bson_append_document_end(filter, &range);
+  BCON_APPEND(filter, "_id", "{", "$gt", BCON_DOCUMENT(row->min), "$lt", BCON_DOCUMENT(row->max), "}");
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, ns, filter, NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) {

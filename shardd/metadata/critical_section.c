@@ -223,12 +223,8 @@ bool section_approach(const struct request *r, struct operation *op, struct ns_m
 
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads) {
   bson_t *doc = arena_bson(a);
-  bson_t child;
   BSON_APPEND_UTF8(doc, "_id", ns);
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "reason", &child);
-  BSON_APPEND_UTF8(&child, "owner", owner);
-  BSON_APPEND_UTF8(&child, "text", reason);
-  bson_append_document_end(doc, &child);
+  BCON_APPEND(doc, "reason", "{", "owner", BCON_UTF8(owner), "text", BCON_UTF8(reason), "}");
   BSON_APPEND_BOOL(doc, "blockReads", reads);
   return doc;
 }

@@ -23,9 +23,8 @@ static bool is_unused_name(struct shard *sh, const struct request *r, const stru
 }
 
 static bool config_member_lacks(struct operation *op, struct replica_set *config, const char *ns) {
-  bson_t *count = arena_bson(op->arena);
-  BCON_APPEND(count, "count", "collections", "query", "{", "_id", BCON_UTF8(ns), "}", "$readPreference", "{", "mode",
-              "primaryPreferred", "}");
+  bson_t *count = ARENA_BCON(op->arena, "count", "collections", "query", "{", "_id", BCON_UTF8(ns), "}",
+                             "$readPreference", "{", "mode", "primaryPreferred", "}");
   struct remote_command cmd = {.db = "config", .body = count, .optional = true};
   const bson_t *reply;
   const char *host;

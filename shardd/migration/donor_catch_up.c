@@ -38,8 +38,7 @@ static bool fail_forgotten(struct operation *op, const struct migration_donor *d
 }
 
 static bool ask_status(struct operation *op, struct migration_donor *d, const bson_t **report, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_recvChunkStatus", d->request.ns);
+  bson_t *cmd = doc_of_str(op->arena, "_recvChunkStatus", d->request.ns);
   BSON_APPEND_BOOL(cmd, "waitForSteadyOrDone", tally_is_complete(d->tally));
   BSON_APPEND_UTF8(cmd, "sessionId", d->doc.session_id);
   if (!peer_call(op, d->sh, d->request.to, "admin", cmd, PEER_TIMEOUT_MS, true, report, err))

@@ -18,18 +18,15 @@ void donor_log(struct operation *op, struct migration_donor *d, const char *what
 }
 
 void donor_log_commit(struct operation *op, struct migration_donor *d) {
-  bson_t *counts = arena_bson(op->arena);
-  BSON_APPEND_INT64(counts, "cloned", d->cloned);
-  BSON_APPEND_INT64(counts, "clonedBytes", d->cloned_bytes);
-  BSON_APPEND_INT64(counts, "catchup", d->catchup);
-  BSON_APPEND_INT64(counts, "steady", d->steady);
+  bson_t *counts = ARENA_BCON(op->arena, "cloned", BCON_INT64(d->cloned), "clonedBytes", BCON_INT64(d->cloned_bytes),
+                              "catchup", BCON_INT64(d->catchup), "steady", BCON_INT64(d->steady));
   log_bounds(op, d, "moveChunk.commit", counts);
 }
 
 void donor_log_recovery(struct operation *op, struct shard *sh, const struct coordinator_doc *d) {
-  bson_t *details = arena_bson(op->arena);
-  BCON_APPEND(details, "min", BCON_DOCUMENT(d->min), "max", BCON_DOCUMENT(d->max), "from", BCON_UTF8(d->donor), "to",
-              BCON_UTF8(d->recipient), "note", BCON_UTF8(d->decision == DECISION_COMMITTED ? "success" : "aborted"));
+  bson_t *details = ARENA_BCON(op->arena, "min", BCON_DOCUMENT(d->min), "max", BCON_DOCUMENT(d->max), "from",
+                               BCON_UTF8(d->donor), "to", BCON_UTF8(d->recipient), "note",
+                               BCON_UTF8(d->decision == DECISION_COMMITTED ? "success" : "aborted"));
   log_change_soon(op, sh, "moveChunk.recovered", d->ns, details);
 }
 

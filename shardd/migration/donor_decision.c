@@ -53,8 +53,7 @@ static bool settle_own_task(struct shard *sh, struct operation *op, struct write
 static void announce_last_chunk(struct arena *a, struct shard *sh, struct write *w, const struct coordinator_doc *d) {
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
   if (!n || !n->routing || !n->routing->tracked || chunk_map_shard_count(n->routing->chunks, sh->name)) return;
-  bson_t *about = arena_bson(a);
-  BCON_APPEND(about, "operationDescription", "{", "shardId", BCON_UTF8(sh->name), "}");
+  bson_t *about = ARENA_BCON(a, "operationDescription", "{", "shardId", BCON_UTF8(sh->name), "}");
   change_announce(write_changes(w), "migrateLastChunkFromShard", d->collection, d->ns, about);
 }
 
@@ -83,8 +82,7 @@ bool decision_write(struct operation *op, struct shard *sh, struct coordinator_d
 // --- finding it out ---
 
 static bool raise_version(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_INT32(cmd, "_configsvrEnsureChunkVersionIsGreaterThan", 1);
+  bson_t *cmd = doc_of_int32(op->arena, "_configsvrEnsureChunkVersionIsGreaterThan", 1);
   BSON_APPEND_DOCUMENT(cmd, "minKey", d->min);
   BSON_APPEND_DOCUMENT(cmd, "maxKey", d->max);
   chunk_version_append(cmd, "version", &d->before);
@@ -120,8 +118,7 @@ bool decision_find(struct operation *op, struct shard *sh, struct coordinator_do
 // --- delivering it ---
 
 bool decision_tell(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_recvChunkReleaseCritSec", d->ns);
+  bson_t *cmd = doc_of_str(op->arena, "_recvChunkReleaseCritSec", d->ns);
   BSON_APPEND_UTF8(cmd, "sessionId", d->session_id);
   doc_append_uuid(cmd, "uuid", d->id);
   BSON_APPEND_UTF8(cmd, "decision", d->decision == DECISION_COMMITTED ? "committed" : "aborted");

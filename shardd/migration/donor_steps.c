@@ -183,9 +183,7 @@ static bool start_recipient(struct operation *op, struct migration_donor *d, str
   BSON_APPEND_UTF8(cmd, "_recvChunkStart", d->request.ns);
   BSON_APPEND_BOOL(cmd, "parallelMigrateCloneSupported", true);
   doc_append_uuid(cmd, "uuid", d->doc.id);
-  BSON_APPEND_DOCUMENT_BEGIN(cmd, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", d->doc.lsid);
-  bson_append_document_end(cmd, &lsid);
+  BCON_APPEND(cmd, "lsid", "{", "id", BCON_UUID(d->doc.lsid), "}");
   BSON_APPEND_INT64(cmd, "txnNumber", d->doc.txn_number);
   BSON_APPEND_UTF8(cmd, "sessionId", d->doc.session_id);
   BSON_APPEND_UTF8(cmd, "from", arena_printf(op->arena, "%s/%s", repl_set_name(sh->node.repl), sh->node.host_port));
@@ -260,8 +258,7 @@ static bool commit_on_recipient(struct operation *op, struct migration_donor *d,
   d->section_began_ms = loop_now_ms(op->loop);
   log_info("MIGRATE", "Migration successfully entered critical section",
            "namespace:s migrationId:s migrationSessionId:s", d->request.ns, d->id_text, d->doc.session_id);
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_recvChunkCommit", d->request.ns);
+  bson_t *cmd = doc_of_str(op->arena, "_recvChunkCommit", d->request.ns);
   BSON_APPEND_UTF8(cmd, "sessionId", d->doc.session_id);
   // These fields save the recipient its own requests while writes are blocked.
   BSON_APPEND_BOOL(cmd, "moreChanges", capture_count(cloner_capture(d->cloner)) > 0);

@@ -14,18 +14,11 @@ bson_value_t uuid_value(const uint8_t uuid[16]) {
 }
 
 static void append_range(bson_t *doc, const bson_t *min, const bson_t *max) {
-  bson_t range;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "range", &range);
-  BSON_APPEND_DOCUMENT(&range, "min", min);
-  BSON_APPEND_DOCUMENT(&range, "max", max);
-  bson_append_document_end(doc, &range);
+  BCON_APPEND(doc, "range", "{", "min", BCON_DOCUMENT(min), "max", BCON_DOCUMENT(max), "}");
 }
 
 static void append_lsid(bson_t *doc, const uint8_t lsid[16]) {
-  bson_t child;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "lsid", &child);
-  doc_append_uuid(&child, "id", lsid);
-  bson_append_document_end(doc, &child);
+  BCON_APPEND(doc, "lsid", "{", "id", BCON_UUID(lsid), "}");
 }
 
 // A reader that remembers the first field that was missing or of another type.

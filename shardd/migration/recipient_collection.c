@@ -11,8 +11,7 @@
 
 static bool ask_donor(struct operation *op, struct migration_recipient *r, struct collection_plan *plan,
                       struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrCollectionInfo", r->ns);
+  bson_t *cmd = doc_of_str(op->arena, "_shardsvrCollectionInfo", r->ns);
   const bson_t *info;
   return peer_call(op, r->sh, r->from_shard, "admin", cmd, PEER_TIMEOUT_MS, true, &info, err) &&
          collection_plan_parse(op->arena, r->ns, info, plan, err);
@@ -75,8 +74,8 @@ static bool indexes_are_changing(struct operation *op, const struct migration_re
   struct database_type db;
   const bson_t *reply;
   bool exists;
-  bson_t *count = arena_bson(op->arena);
-  BCON_APPEND(count, "count", BCON_UTF8(strchr(DDL_NS, '.') + 1), "query", "{", "_id.namespace", BCON_UTF8(r->ns), "}");
+  bson_t *count = ARENA_BCON(op->arena, "count", BCON_UTF8(strchr(DDL_NS, '.') + 1), "query", "{", "_id.namespace",
+                             BCON_UTF8(r->ns), "}");
   if (!metadata_load_database(op, r->sh->metadata, namespace_database(op->arena, r->ns), &db, &exists, err))
     return false;
   if (!exists) return recipient_collection_gone(r, err);

@@ -54,8 +54,7 @@ static bool write_stage(struct operation *op, struct migration_recipient *r, str
 
 static const bson_t *fetch(struct operation *op, struct migration_recipient *r, const char *command,
                            struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  bson_append_utf8(cmd, command, -1, r->ns, -1);
+  bson_t *cmd = doc_of_str(op->arena, command, r->ns);
   BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
   const bson_t *reply = NULL;
   // Not sent twice: what the donor has handed out it does not hand out again.

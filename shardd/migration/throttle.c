@@ -11,9 +11,7 @@ const bson_t *throttle_read(struct arena *a, const bson_t *request) {
   bson_t given;
   if (doc_doc(request, "secondaryThrottle", &given) && doc_has(&given, "w")) return doc_copy(a, &given);
   if (!doc_bool(request, "secondaryThrottle", false)) return NULL;
-  bson_t *one_secondary = arena_bson(a);
-  BSON_APPEND_INT32(one_secondary, "w", 2);
-  return one_secondary;
+  return doc_of_int32(a, "w", 2);
 }
 
 // Copies only `w`, because the provenance of a daemon's own write concern would skip the wait for a majority.
@@ -41,8 +39,7 @@ bool throttle_await_batch(struct operation *op, struct repl *r, const bson_t *th
 }
 
 bool throttle_await_copy(struct operation *op, struct repl *r, const bson_t *throttle, struct error *err) {
-  bson_t *majority = arena_bson(op->arena);
-  BSON_APPEND_UTF8(majority, "w", "majority");
+  bson_t *majority = doc_of_str(op->arena, "w", "majority");
   return (!throttle || await_concern(op, r, throttle, 0, err)) &&
          (!realistic_failures || await_concern(op, r, majority, 0, err));
 }

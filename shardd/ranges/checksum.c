@@ -184,8 +184,7 @@ const bson_t *corrupt_if_requested(struct arena *a, const bson_t *doc) {
   bool lose = data && doc_bool(data, "lose", false);
   if (!data || !fail_point_fires(FAIL_corruptCopiedDocument)) return doc;
   if (lose) return NULL;
-  bson_t *altered = arena_bson(a);
-  bson_concat(altered, doc);
+  bson_t *altered = doc_clone(a, doc);
   BSON_APPEND_BOOL(altered, "corrupted", true);
   return altered;
 }

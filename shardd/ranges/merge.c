@@ -41,10 +41,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const struct mer
   BSON_APPEND_UTF8(cmd, "_configsvrCommitChunksMerge", m->ns);
   BSON_APPEND_UTF8(cmd, "shard", sh->name);
   doc_append_uuid(cmd, "collUUID", uuid);
-  BSON_APPEND_DOCUMENT_BEGIN(cmd, "chunkRange", &range);
-  BSON_APPEND_DOCUMENT(&range, "min", m->min);
-  BSON_APPEND_DOCUMENT(&range, "max", m->max);
-  bson_append_document_end(cmd, &range);
+  BCON_APPEND(cmd, "chunkRange", "{", "min", BCON_DOCUMENT(m->min), "max", BCON_DOCUMENT(m->max), "}");
   BSON_APPEND_OID(cmd, "epoch", &m->generation.epoch);
   doc_append_ts(cmd, "timestamp", m->generation.timestamp);
   if (m->unsplittable) BSON_APPEND_BOOL(cmd, "unsplittable", true);

@@ -147,8 +147,7 @@ static bool parse_split(struct request *r, struct split_request *s, struct error
 }
 
 static bool tell_config(struct operation *op, struct shard *sh, const struct split_request *s, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_configsvrCommitChunkSplit", s->ns);
+  bson_t *cmd = doc_of_str(op->arena, "_configsvrCommitChunkSplit", s->ns);
   BSON_APPEND_OID(cmd, "collEpoch", &s->generation.epoch);
   doc_append_ts(cmd, "collTimestamp", s->generation.timestamp);
   BSON_APPEND_DOCUMENT(cmd, "min", s->min);

@@ -20,11 +20,8 @@ struct orphan_list {
 static void add_orphans(void *ctx, const struct range_deletion_doc *task, int64_t delay_ms) {
   struct orphan_list *l = ctx;
   if (l->bytes > MAX_ORPHAN_BYTES) return;
-  bson_t *row = arena_bson(l->arena);
-  doc_append_uuid(row, "_id", task->id);
-  BSON_APPEND_DOCUMENT(row, "min", task->min);
-  BSON_APPEND_DOCUMENT(row, "max", task->max);
-  BSON_APPEND_INT64(row, "delayMs", delay_ms);
+  bson_t *row = ARENA_BCON(l->arena, "_id", BCON_UUID(task->id), "min", BCON_DOCUMENT(task->min), "max",
+                           BCON_DOCUMENT(task->max), "delayMs", BCON_INT64(delay_ms));
   bson_array_add(&l->rows, row);
   l->bytes += row->len;
 }

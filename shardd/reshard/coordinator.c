@@ -110,11 +110,7 @@ static void send_to_shard(struct operation *op, size_t i, void *ctx) {
 }
 
 static bson_t *step_command(struct arena *a, const struct lead *co, const char *step) {
-  bson_t *cmd = arena_bson(a);
-  BSON_APPEND_UTF8(cmd, "_shardsvrReshardStep", co->r->ns);
-  BSON_APPEND_UTF8(cmd, "step", step);
-  doc_append_uuid(cmd, "id", co->id);
-  return cmd;
+  return ARENA_BCON(a, "_shardsvrReshardStep", BCON_UTF8(co->r->ns), "step", BCON_UTF8(step), "id", BCON_UUID(co->id));
 }
 
 bool reshard_send_step(struct operation *op, struct lead *co, const char *step, const bson_t *fields,
@@ -234,8 +230,7 @@ static bool load_collection(struct operation *op, struct lead *co, struct error 
 
 // Ends the participants of an undecided attempt. A shard that misses the request finds out by itself (janitor.h).
 static void abort_attempt(struct operation *op, struct lead *co, const struct error *cause) {
-  bson_t *details = arena_bson(op->arena);
-  BSON_APPEND_UTF8(details, "errmsg", error_text(cause, op->arena));
+  bson_t *details = doc_of_str(op->arena, "errmsg", error_text(cause, op->arena));
   log_warn("RESHARD", "An attempt to change a shard key failed", "namespace:s error:e", co->r->ns, cause);
   log_change_soon(op, co->sh, arena_printf(op->arena, "%s.error", co->command), co->r->ns, details);
   reshard_report_state(op, co, "aborting");

@@ -43,8 +43,7 @@ static void end_abandoned_participants(struct operation *op, struct shard *sh) {
     add_name(&attempts, p->id, p->coordinator);
   for (size_t i = 0; i < attempts.n; i++) {
     struct error err = {0};
-    bson_t *cmd = arena_bson(op->arena);
-    doc_append_uuid(cmd, "_shardsvrReshardIsLed", attempts.list[i].id);
+    bson_t *cmd = doc_of_uuid(op->arena, "_shardsvrReshardIsLed", attempts.list[i].id);
     if (!peer_call(op, sh, attempts.list[i].name, "admin", cmd, QUERY_TIMEOUT_MS, true, NULL, &err))
       participant_end(participant_find(sh, attempts.list[i].id));
   }
@@ -64,8 +63,7 @@ static bool may_have_readers(struct shard *sh, const struct retired *r) {
 // (rule S2). Without either of them, the copy can therefore be dropped.
 static bool is_needed(struct arena *a, struct shard *sh, const struct named *c) {
   const struct retired *r = map_get(sh->parts->retired, c->id, sizeof c->id);
-  bson_t *section_filter = arena_bson(a);
-  BSON_APPEND_UTF8(section_filter, "reason.owner", ddl_owner(a, KEY_CHANGE, c->id));
+  bson_t *section_filter = doc_of_str(a, "reason.owner", ddl_owner(a, KEY_CHANGE, c->id));
   return participant_find(sh, c->id) || local_count(&sh->node, SECTIONS_NS, section_filter) ||
          (r && may_have_readers(sh, r));
 }

@@ -100,9 +100,7 @@ static void add(struct outbox *o, size_t batch, enum list list, const bson_t *do
 }
 
 static const bson_t *id_document(struct arena *a, const bson_value_t *id) {
-  bson_t *doc = arena_bson(a);
-  doc_append_value(doc, "_id", id);
-  return doc;
+  return doc_of_value(a, "_id", id);
 }
 
 bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc, bool changed, struct error *err) {
@@ -131,8 +129,7 @@ void outbox_deletion(struct outbox *o, struct arena *scratch, const bson_value_t
 }
 
 void outbox_record(struct outbox *o, struct arena *scratch, const bson_t *record) {
-  bson_t *keyless = arena_bson(scratch);
-  bson_copy_to_excluding_noinit(record, keyless, "sk", "u", NULL);
+  bson_t *keyless = DOC_WITHOUT(scratch, record, "sk", "u");
   for (size_t i = 0; i < o->n; i++) bson_array_add(&o->batches[i].lists[RECORDS], keyless);
   o->bytes += keyless->len * BSON_MIN(o->n, COUNTED_COPIES);
 }
@@ -158,8 +155,7 @@ static void send_batch(struct operation *op, size_t i, void *ctx) {
   struct error err = {0};
   const bson_t *reply;
   if (!b->lists[DELETED].n && !b->lists[DOCUMENTS].n && !b->lists[RECORDS].n) return;
-  bson_t *cmd = arena_bson(op->arena);
-  bson_concat(cmd, s->o->header);
+  bson_t *cmd = doc_clone(op->arena, s->o->header);
   BSON_APPEND_BOOL(cmd, "last", s->last);
   for (int k = 0; k < LISTS; k++) {
     doc_append_array(cmd, names[k], b->lists[k].bson);

@@ -205,8 +205,7 @@ static bool find_least_loaded(struct operation *op, const struct lead *co, const
 bool unshard_attempt(struct operation *op, struct lead *co, struct error *err) {
   struct initial_chunk whole = {.shard = doc_str(co->r->body, "toShard", NULL)};
   struct layout layout = {.unsplittable = true, .distribution = {.n_chunks = 1}, .chunks = &whole, .n_chunks = 1};
-  bson_t *key = arena_bson(op->arena);
-  BSON_APPEND_INT32(key, "_id", 1);
+  bson_t *key = doc_of_int32(op->arena, "_id", 1);
   if (!check_tracked(co, err) || !shard_key_parse(op->arena, key, &layout.key, err) ||
       (whole.shard && !ddl_check_target(op, co->sh, whole.shard, err)))
     return false;

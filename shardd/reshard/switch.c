@@ -51,8 +51,7 @@ static bool finish_on_all(struct operation *op, struct shard *sh, const char *ns
 
 // First stores the document without a decision, which supersedes a decision that may still be in flight (switch.h).
 static bool roll_back(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *err) {
-  bson_t *undecided = arena_bson(op->arena);
-  bson_copy_to_excluding_noinit(doc, undecided, "decided", "clientOperationKey", NULL);
+  bson_t *undecided = DOC_WITHOUT(op->arena, doc, "decided", "clientOperationKey");
   return ddl_remember(op, sh, undecided, err) && finish_on_all(op, sh, ns, doc, NULL, err) &&
          ddl_forget(op, sh, undecided, err);
 }

@@ -8,8 +8,7 @@ static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct 
   struct arena *a = r->op->arena;
   const char *own = discovery_connection_string(a, repl_config(sh->node.repl));
   if (!own) return error_set(err, ERR_NotYetInitialized, "This server is not a member of an initiated replica set.");
-  bson_t *sets = arena_bson(a);
-  BSON_APPEND_UTF8(sets, shard_enabled(sh) ? sh->name : repl_set_name(sh->node.repl), own);
+  bson_t *sets = doc_of_str(a, shard_enabled(sh) ? sh->name : repl_set_name(sh->node.repl), own);
   *seeds = (struct discovery_seeds){.config = sh->config ? arena_strdup(a, replica_set_string(sh->config)) : NULL,
                                     .shards = sets,
                                     .with_routers = true};

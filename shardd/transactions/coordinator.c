@@ -60,9 +60,7 @@ struct coordination {
 static bson_t *transaction_command(struct arena *a, const struct coordination *c, const char *name) {
   bson_t *body = arena_bson(a), lsid;
   BSON_APPEND_INT32(body, name, 1);
-  BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", c->lsid);
-  bson_append_document_end(body, &lsid);
+  BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(c->lsid), "}");
   BSON_APPEND_INT64(body, "txnNumber", c->txn_number);
   BSON_APPEND_BOOL(body, "autocommit", false);
   return body;
@@ -144,10 +142,7 @@ static void repeat_request(struct operation *op, struct repetition x) {
 
 static const bson_t *decision_document(struct arena *a, const struct coordination *c) {
   bson_t *doc = arena_bson(a), id;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "_id", &id);
-  doc_append_uuid(&id, "lsid", c->lsid);
-  BSON_APPEND_INT64(&id, "txnNumber", c->txn_number);
-  bson_append_document_end(doc, &id);
+  BCON_APPEND(doc, "_id", "{", "lsid", BCON_UUID(c->lsid), "txnNumber", BCON_INT64(c->txn_number), "}");
   doc_append_ts(doc, "time", c->time);
   struct bson_array shards = BSON_ARRAY_BEGIN(doc, "shards");
   for (size_t i = 0; i < c->n; i++) bson_array_add_str(&shards, c->others[i].shard);

@@ -149,8 +149,7 @@ static bool check_cluster(struct operation *op, struct remotes *r, struct channe
   enum cluster_match match = cluster_id_match(cluster_id_own(), c->cluster);
   if (match == CLUSTER_ACCEPTED || cmd->probe || doc_has(cmd->body, "_isSelf")) return true;
   if (match == CLUSTER_MISSING) { // The daemon may have received an id since the handshake.
-    bson_t *hello = arena_bson(op->arena);
-    BSON_APPEND_INT32(hello, "hello", 1);
+    bson_t *hello = doc_of_int32(op->arena, "hello", 1);
     if (!exchange_ids(op, r, c, hello, until_ms, err)) return false;
     match = cluster_id_match(cluster_id_own(), c->cluster);
   }

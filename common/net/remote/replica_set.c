@@ -341,8 +341,7 @@ static bool keeps_role(const struct member *m, const struct error *err) {
 
 static void ask(struct operation *op, struct member *m) {
   struct replica_set *s = m->set;
-  bson_t *hello = arena_bson(op->arena);
-  BSON_APPEND_INT32(hello, "hello", 1);
+  bson_t *hello = doc_of_int32(op->arena, "hello", 1);
   cluster_id_append(hello);
   int64_t timeout_ms = m->replaced ? REPLACED_TIMEOUT_MS : HELLO_TIMEOUT_MS;
   struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = timeout_ms, .probe = true};

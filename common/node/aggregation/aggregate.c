@@ -163,8 +163,7 @@ static bool allow_near_scan(struct arena *a, const struct collection *c, const c
   if (!key || !collection_time_series(c, &series) || time_series_is_meta(&series, key) ||
       plan_choose(a, c, q, NULL, &plan, &unplanned))
     return true;
-  bson_t *nearest_first = arena_bson(a);
-  BCON_APPEND(nearest_first, "distance", "{", "$meta", SORT_NEAREST_FIRST, "}");
+  bson_t *nearest_first = ARENA_BCON(a, "distance", "{", "$meta", SORT_NEAREST_FIRST, "}");
   q->near_may_scan = true;
   return query_parse_sort(a, nearest_first, q, err);
 }

@@ -60,16 +60,12 @@ bool clustered_check(const bson_t *command, struct error *err) {
 }
 
 void clustered_append(struct arena *a, const bson_t *command, bson_t *options) {
-  bson_t spec, key, made;
+  bson_t spec, key;
   bson_value_t expiry;
   int32_t seconds;
   if (!doc_doc(command, "clusteredIndex", &spec) || !doc_doc(&spec, "key", &key)) return;
-  BSON_APPEND_DOCUMENT_BEGIN(options, "clusteredIndex", &made);
-  BSON_APPEND_INT32(&made, "v", 2);
-  BSON_APPEND_DOCUMENT(&made, "key", &key);
-  BSON_APPEND_UTF8(&made, "name", doc_str(&spec, "name", "_id_"));
-  BSON_APPEND_BOOL(&made, "unique", true);
-  bson_append_document_end(options, &made);
+  BCON_APPEND(options, "clusteredIndex", "{", "v", BCON_INT32(2), "key", BCON_DOCUMENT(&key), "name",
+              BCON_UTF8(doc_str(&spec, "name", "_id_")), "unique", BCON_BOOL(true), "}");
   if (doc_value(command, "expireAfterSeconds", &expiry) && ttl_seconds(&expiry, false, &seconds, NULL))
     BSON_APPEND_INT64(options, "expireAfterSeconds", seconds);
 }

@@ -469,8 +469,7 @@ static bool change_view(struct request *r, struct ddl *d, bson_t *reply, struct 
   bool ok =
       v ? view_check(d->op->arena, s, r->ns, options, err) : error_set(err, ERR_NamespaceNotFound, "ns does not exist");
   if (ok && !doc_equal_bytes(options, v->options)) {
-    bson_t *about = arena_bson(d->op->arena);
-    BSON_APPEND_DOCUMENT(about, "operationDescription", options);
+    bson_t *about = doc_of_doc(d->op->arena, "operationDescription", options);
     change_options(write_changes(w), v->uuid, options);
     change_announce(write_changes(w), "modify", NULL, r->ns, about);
     ok = ddl_commit(d, w, err);

@@ -83,9 +83,8 @@ static void list_virtual(void *ctx, const bson_t *doc) {
   struct collections *l = ctx;
   const bson_t *shown = doc;
   if (l->name_only) {
-    bson_t *brief = arena_bson(l->r->op->arena);
-    BSON_APPEND_UTF8(brief, "name", doc_str(doc, "name", ""));
-    BSON_APPEND_UTF8(brief, "type", "collection");
+    bson_t *brief =
+        ARENA_BCON(l->r->op->arena, "name", BCON_UTF8(doc_str(doc, "name", "")), "type", BCON_UTF8("collection"));
     shown = brief;
   }
   append_element(l->docs, l->n++, shown);

@@ -49,9 +49,7 @@ static bool has_overdue_rows(struct node *n, struct arena *a, int64_t now) {
 static bool forget_old(struct node *n, struct arena *a, struct write *w, int64_t before_ms) {
   bson_t *filter = arena_bson(a), range;
   const bson_t **docs;
-  BSON_APPEND_DOCUMENT_BEGIN(filter, "at", &range);
-  BSON_APPEND_DATE_TIME(&range, "$lt", before_ms);
-  bson_append_document_end(filter, &range);
+  BCON_APPEND(filter, "at", "{", "$lt", BCON_DATE_TIME(before_ms), "}");
   size_t old = local_find(n, a, DONE_NS, filter, NULL, AT_ONCE, &docs);
   for (size_t i = 0; i < old; i++) {
     bson_value_t id;

@@ -34,8 +34,7 @@ const bson_t *images_options(struct arena *a, const bson_t *options, const bson_
   bson_iter_t it;
   bson_t images;
   if (!doc_get(body, option, &it) || BSON_ITER_HOLDS_NULL(&it)) return options;
-  bson_t *out = arena_bson(a);
-  bson_copy_to_excluding_noinit(options, out, option, NULL);
+  bson_t *out = DOC_WITHOUT(a, options, option);
   iter_doc(&images, &it);
   if (doc_bool(&images, "enabled", false)) doc_append_iter(out, NULL, &it);
   return out;

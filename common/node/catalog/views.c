@@ -196,9 +196,7 @@ bool view_check(struct arena *a, struct store *s, const char *ns, const bson_t *
 // A transaction's read concern is given once.
 static const bson_t *as_continued(const struct request *r) {
   if (!r->starts_transaction) return r->body;
-  bson_t *body = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(r->body, body, "readConcern", "startTransaction", NULL);
-  return body;
+  return DOC_WITHOUT(r->op->arena, r->body, "readConcern", "startTransaction");
 }
 
 // A router asks by itself what the view leads to.

@@ -65,10 +65,8 @@ static const bson_t *startup_document(const struct node *n, struct arena *a) {
   options_describe(n->own->command_line, &child);
   bson_append_document_end(doc, &child);
   BSON_APPEND_INT64(doc, "pid", getpid());
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "buildinfo", &child);
-  BSON_APPEND_UTF8(&child, "version", shardlet_version);
-  BSON_APPEND_UTF8(&child, "gitVersion", shardlet_own_version);
-  bson_append_document_end(doc, &child);
+  BCON_APPEND(doc, "buildinfo", "{", "version", BCON_UTF8(shardlet_version), "gitVersion",
+              BCON_UTF8(shardlet_own_version), "}");
   return doc;
 }
 
@@ -335,9 +333,7 @@ static const bson_t *describe(struct arena *a, const char *name, uint64_t size) 
   BSON_APPEND_BOOL(&part, "capped", true);
   doc_append_num(&part, "size", (int64_t)size);
   bson_append_document_end(doc, &part);
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "info", &part);
-  BSON_APPEND_BOOL(&part, "readOnly", true);
-  bson_append_document_end(doc, &part);
+  BCON_APPEND(doc, "info", "{", "readOnly", BCON_BOOL(true), "}");
   return doc;
 }
 
@@ -353,9 +349,7 @@ static const bson_t *describe_own(struct arena *a, const char *name) {
   BSON_APPEND_UTF8(doc, "type", "collection");
   BSON_APPEND_DOCUMENT_BEGIN(doc, "options", &part);
   bson_append_document_end(doc, &part);
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "info", &part);
-  BSON_APPEND_BOOL(&part, "readOnly", false);
-  bson_append_document_end(doc, &part);
+  BCON_APPEND(doc, "info", "{", "readOnly", BCON_BOOL(false), "}");
   return doc;
 }
 

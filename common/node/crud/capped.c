@@ -216,8 +216,7 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
     change_unindex(write_changes(w), c->uuid, c->indexes[i]->id, c->ns, c->indexes[i]->name);
     ddl_announce_indexes(d->op->arena, w, "dropIndexes", c, &c->indexes[i]->spec, 1);
   }
-  bson_t *about = arena_bson(d->op->arena);
-  BCON_APPEND(about, "operationDescription", "{", "size", BCON_INT64(size), "}");
+  bson_t *about = ARENA_BCON(d->op->arena, "operationDescription", "{", "size", BCON_INT64(size), "}");
   struct change_list *l = write_changes(w);
   write_begin_operation(w);
   change_announce(l, "convertToCapped", c->uuid, c->ns, about);

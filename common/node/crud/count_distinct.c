@@ -131,8 +131,7 @@ bool distinct_open(struct request *r, struct arena *a, const bson_t *command, co
   *key = doc_str(command, "key", NULL);
   if (!*key) return error_set(err, ERR_IDLFailedToParse, "BSON field 'distinct.key' is missing but a required field");
   if (!path_check(*key, err) || !query_parse(r->op, a, command, "query", &out->query, err)) return false;
-  bson_t *needs = arena_bson(a);
-  BSON_APPEND_INT32(needs, *key, 1);
+  bson_t *needs = doc_of_int32(a, *key, 1);
   out->query.needs = needs;
   out->query.distinct = *key;
   out->query.by_elements = true;

@@ -17,9 +17,7 @@
 static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
   const struct delete_statement *s = statement;
   if (s->answer) return s->answer(a, s->answer_ctx, before);
-  bson_t *plain = arena_bson(a);
-  BSON_APPEND_INT32(plain, "n", 1);
-  return plain;
+  return doc_of_int32(a, "n", 1);
 }
 
 enum step delete_document(struct batch *b, void *statement, struct collection *c, const struct exec_row *row,

@@ -254,8 +254,7 @@ static bool shape(struct operation *op, struct find *f, const bson_t **doc, stru
     return false;
   if (f->sort_key_fields) *doc = with_sort_keys(f, original, *doc);
   if (named && !doc_has(*doc, EXECUTOR_ROW)) {
-    bson_t *out = arena_bson(f->scratch);
-    bson_concat(out, *doc);
+    bson_t *out = doc_clone(f->scratch, *doc);
     doc_append_iter(out, NULL, &record);
     *doc = out;
   }

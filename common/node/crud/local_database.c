@@ -226,8 +226,7 @@ static bool insert_one(struct result *x, const bson_t *given, bson_value_t *id, 
     return false;
   (void)document_id(doc, id);
   if (has_id(x->documents, x->r->ns, doc)) {
-    bson_t *pattern = arena_bson(x->arena);
-    BSON_APPEND_INT32(pattern, "_id", 1);
+    bson_t *pattern = doc_of_int32(x->arena, "_id", 1);
     const struct index_form form = {.pattern = pattern};
     const struct index index = {.name = "_id_", .key = pattern, .form = &form};
     return duplicate_error(err, x->arena, x->r->ns, &index, doc, (struct key){0});

@@ -49,8 +49,7 @@ static bool wildcard_values(const struct plan *p, const struct index_form *f, st
   if (!path->n || !first_key(p, f, a, doc, &key)) return false;
   key_append(&prefix, &path->intervals[0].low, false);
   if (key.len < prefix.len || memcmp(key.data, prefix.data, prefix.len) != 0) return false;
-  bson_t *pattern = arena_bson(a);
-  bson_copy_to_excluding_noinit(p->index_key, pattern, path->path, NULL);
+  bson_t *pattern = DOC_WITHOUT(a, p->index_key, path->path);
   doc_append_value(out, path->path, &path->intervals[0].low);
   return index_values_of_key(a, f->collation, pattern, doc, (struct key){key.data + prefix.len, key.len - prefix.len},
                              out);

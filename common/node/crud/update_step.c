@@ -140,8 +140,7 @@ static void add_update(struct batch *b, struct collection *c, const struct exec_
 // outline, so it is logged as a replacement.
 static bool replace_with_id(const struct update_statement *s, struct arena *a, const bson_t *before,
                             struct preparation *out, struct error *err) {
-  bson_t *anonymous = arena_bson(a);
-  bson_copy_to_excluding_noinit(before, anonymous, "_id", NULL);
+  bson_t *anonymous = DOC_WITHOUT(a, before, "_id");
   *err = (struct error){0};
   bool ok = update_apply(s->update, a, anonymous, -1, s->now_ms, false, &out->after, &out->modified, err);
   out->modified = true;

@@ -470,7 +470,6 @@ bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, 
     write_abandon(w);
     return true;
   }
-  bson_t *reply = arena_bson(d->op->arena);
-  BSON_APPEND_INT32(reply, "nIndexesWas", *n_was);
+  bson_t *reply = doc_of_int32(d->op->arena, "nIndexesWas", *n_was);
   return ddl_note_done(d, w, reply, err) && ddl_commit(d, w, err);
 }

@@ -289,10 +289,7 @@ bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **ou
   if (!read_version(a, spec, &version, err) || !check_id_index(a, spec, key, name, err)) return false;
   const bson_t *stored = type->stored_key ? type->stored_key(a, key, err) : key;
   if (!stored) return false;
-  bson_t *made = arena_bson(a);
-  BSON_APPEND_INT32(made, "v", version);
-  BSON_APPEND_DOCUMENT(made, "key", stored);
-  BSON_APPEND_UTF8(made, "name", name);
+  bson_t *made = ARENA_BCON(a, "v", BCON_INT32(version), "key", BCON_DOCUMENT(stored), "name", BCON_UTF8(name));
   bson_iter_init(&it, spec);
   while (bson_iter_next(&it)) {
     if (!take_option(a, type, &it, made, err)) return false;

@@ -44,8 +44,7 @@ static bool intervals_within(const struct field_bounds *inner, const struct fiel
 // without null.
 static bool implies_condition(struct arena *a, const struct match *m, const struct collation *c, const char *path,
                               const bson_t *condition) {
-  bson_t *pattern = arena_bson(a);
-  BSON_APPEND_INT32(pattern, path, 1);
+  bson_t *pattern = doc_of_int32(a, path, 1);
   struct index_bounds query, wanted;
   bool bounded = bounds_build_by(a, m, c, pattern, true, &query);
   bson_iter_t it, op;
@@ -92,8 +91,7 @@ static bool first_field_excludes_missing(struct arena *a, const struct match *m,
                                          const struct plan *p) {
   bson_iter_t first = doc_iter(index->key);
   if (!bson_iter_next(&first)) return false;
-  bson_t *pattern = arena_bson(a);
-  BSON_APPEND_INT32(pattern, bson_iter_key(&first), 1);
+  bson_t *pattern = doc_of_int32(a, bson_iter_key(&first), 1);
   struct index_bounds values;
   if (p->plain && match_demands_field(m, bson_iter_key(&first))) return true;
   if (!bound(a, m, index, pattern, p, 0, &values) || !values.n_fields) return false;

@@ -97,8 +97,7 @@ const bson_t *query_inherit_from(struct arena *a, const struct collection *c, co
   bson_t own;
   if (!c || !c->collation_spec) return spec;
   if (doc_has(spec, "collation") && (!doc_doc(spec, "collation", &own) || !bson_empty(&own))) return spec;
-  bson_t *out = arena_bson(a);
-  bson_copy_to_excluding_noinit(spec, out, "collation", NULL);
+  bson_t *out = DOC_WITHOUT(a, spec, "collation");
   BSON_APPEND_DOCUMENT(out, "collation", c->collation_spec);
   return out;
 }

@@ -27,9 +27,7 @@ static bool apply(const struct replay *x, const bson_t *command) {
 }
 
 static bson_t *without(const struct replay *x, const bson_t *command, const char *field) {
-  bson_t *copy = arena_bson(x->r->op->arena);
-  bson_copy_to_excluding_noinit(command, copy, field, NULL);
-  return copy;
+  return DOC_WITHOUT(x->r->op->arena, command, field);
 }
 
 // If the replay has created the source, the source has its whole history, and an existing target is the result of this
@@ -45,8 +43,8 @@ static bool repeats_rename(const struct replay *x) {
 static bool is_authorized(const struct replay *x, const bson_t *command) {
   struct request probe = *x->r;
   struct error ignored = {0};
-  bson_t *body = arena_bson(probe.op->arena);
-  BCON_APPEND(body, "applyOps", "[", "{", "op", "c", "ns", "admin.$cmd", "o", BCON_DOCUMENT(command), "}", "]");
+  bson_t *body = ARENA_BCON(probe.op->arena, "applyOps", "[", "{", "op", "c", "ns", "admin.$cmd", "o",
+                            BCON_DOCUMENT(command), "}", "]");
   probe.body = body;
   return !probe.guard || probe.guard->admit(&probe, &ignored);
 }

@@ -21,8 +21,7 @@ struct replay {
 };
 
 static bson_t *begin_command(const struct replay *x, const char *name) {
-  bson_t *command = arena_bson(x->arena);
-  BSON_APPEND_UTF8(command, name, strchr(x->o->ns, '.') + 1);
+  bson_t *command = doc_of_str(x->arena, name, strchr(x->o->ns, '.') + 1);
   collection_uuid_copy(x->o->command, command);
   return command;
 }

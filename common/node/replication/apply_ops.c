@@ -28,8 +28,7 @@ static bool run_command(struct request *r, const char *db, const bson_t *command
   *reply = arena_bson(r->op->arena);
   if (!dispatch_local(request_node(r)->dispatcher, r->op, db, command, *reply, err)) return false;
   if (!doc_doc(*reply, "writeErrors", &errors) || !doc_doc(&errors, "0", &first)) return true;
-  bson_t *extra = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(&first, extra, "index", "code", "errmsg", NULL);
+  bson_t *extra = DOC_WITHOUT(r->op->arena, &first, "index", "code", "errmsg");
   error_set(err, (int32_t)doc_i64(&first, "code", ERR_UnknownError), "%s", doc_str(&first, "errmsg", ""));
   return error_extra(err, r->op->arena, extra);
 }
@@ -49,8 +48,7 @@ static bool find_document(struct request *r, const struct oplog_operation *o, co
 
 static bool run_update(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
                        struct error *err) {
-  bson_t *update = arena_bson(r->op->arena);
-  bson_concat(update, command);
+  bson_t *update = doc_clone(r->op->arena, command);
   BSON_APPEND_BOOL(update, REPLAY_FIELD, true);
   return run_command(r, o->db, update, reply, err);
 }
@@ -67,8 +65,7 @@ static bool apply_write(struct request *r, const struct oplog_operation *o, bool
     return o->action == OPLOG_DELETE || store_view(request_node(r)->store, o->ns) ||
            error_set(err, ERR_NamespaceNotFound, "applyOps cannot write to %s, which does not exist", o->ns);
   if (o->diff) {
-    bson_t *only_id = arena_bson(a);
-    doc_append_value(only_id, "_id", &o->id);
+    bson_t *only_id = doc_of_value(a, "_id", &o->id);
     if (!find_document(r, o, &before, err)) return false;
     const bson_t *after = diff_apply(a, before ? before : only_id, o->diff, err);
     if (!after) return false;

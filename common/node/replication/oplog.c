@@ -231,9 +231,7 @@ static void add_rename(struct conversion *x, const struct change *change) {
 
 static void add_drop_database(struct conversion *x, const char *db) {
   bson_t o, *doc = begin(x, "c", arena_printf(x->arena, "%s.$cmd", db), NULL);
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "o", &o);
-  BSON_APPEND_INT32(&o, "dropDatabase", 1);
-  bson_append_document_end(doc, &o);
+  BCON_APPEND(doc, "o", "{", "dropDatabase", BCON_INT32(1), "}");
 }
 
 // Returns whether a commit record ends the internal transaction of an ordered write, whose statements MongoDB runs without
@@ -381,12 +379,9 @@ static void append_apply_ops(const struct conversion *x, const struct operation_
 }
 
 static void append_nothing(const struct conversion *x, bson_t *out) {
-  bson_t o;
   BSON_APPEND_UTF8(out, "op", "n");
   BSON_APPEND_UTF8(out, "ns", "");
-  BSON_APPEND_DOCUMENT_BEGIN(out, "o", &o);
-  BSON_APPEND_UTF8(&o, "msg", message_of(x->other));
-  bson_append_document_end(out, &o);
+  BCON_APPEND(out, "o", "{", "msg", BCON_UTF8(message_of(x->other)), "}");
   if (x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
 }
 

@@ -60,9 +60,7 @@ static void append_transaction(const struct reading *r, bson_t *event) {
 }
 
 static bson_t *identifier_of(struct reading *r, const char *type) {
-  bson_t *identifier = arena_bson(r->x->arena);
-  BSON_APPEND_UTF8(identifier, "operationType", type);
-  return identifier;
+  return doc_of_str(r->x->arena, "operationType", type);
 }
 
 static void append_identified_head(struct reading *r, bson_t *event, const bson_t *identifier, const uint8_t *uuid) {

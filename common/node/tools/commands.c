@@ -136,8 +136,7 @@ static void append_collections(const struct report_draft *x, bson_t *reply) {
   struct bson_array list = BSON_ARRAY_BEGIN(reply, "collections");
   for (size_t i = 0; i < all.n && list.bytes < COLLECTIONS_BYTES; i++) {
     const struct collection_record *c = all.list[i];
-    bson_t *doc = arena_bson(x->arena);
-    BCON_APPEND(doc, "ns", BCON_UTF8(c->ns), "pattern", BCON_UTF8(patterns[i]));
+    bson_t *doc = ARENA_BCON(x->arena, "ns", BCON_UTF8(c->ns), "pattern", BCON_UTF8(patterns[i]));
     doc_append_num(doc, "inserts", c->inserts);
     bson_array_add(&list, doc);
   }

@@ -412,8 +412,7 @@ static int narrowness(const struct field_bounds *f) {
 // The pattern as if the path were its only field of that place: what bounds are made for.
 static const bson_t *pattern_for(struct search *s, const char *path) {
   const struct wildcard *w = s->form->state;
-  bson_t *out = arena_bson(s->arena);
-  bson_concat(out, w->before);
+  bson_t *out = doc_clone(s->arena, w->before);
   BSON_APPEND_INT32(out, path, w->direction);
   bson_concat(out, w->after);
   return out;

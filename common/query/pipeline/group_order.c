@@ -89,8 +89,7 @@ static bool take_accumulator(struct analysis *x, const bson_value_t *spec) {
   // $min and $max ignore null, so they agree with a sort only if the field always has a value.
   bool min = !strcmp(name, "$min");
   if ((!min && strcmp(name, "$max") != 0) || !path || !x->date_path || strcmp(path, x->date_path) != 0) return false;
-  bson_t *by_date = arena_bson(x->arena);
-  BSON_APPEND_INT32(by_date, path, 1);
+  bson_t *by_date = doc_of_int32(x->arena, path, 1);
   return needs_end(x, by_date, min ? 1 : -1);
 }
 

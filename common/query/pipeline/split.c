@@ -100,8 +100,7 @@ static void divide_group(struct halves *h, const struct stage *s) {
 // Each shard draws as many as are asked for and tells their lots; the least lots of all win.
 static void divide_sample(struct halves *h, const struct stage *s) {
   bson_value_t size = stage_option(s, "size");
-  bson_t *by_lot = arena_bson(h->arena);
-  BSON_APPEND_INT32(by_lot, SAMPLE_LOT, 1);
+  bson_t *by_lot = doc_of_int32(h->arena, SAMPLE_LOT, 1);
   h->merge_sort = by_lot;
   h->reduced = true;
   append(&h->shards, "$_internalSampleLots", s->spec);

@@ -100,9 +100,8 @@ static void add_counting(struct bson_array *to, const bson_t *command) {
 }
 
 static void add_distinct(struct arena *a, struct bson_array *to, const bson_t *command) {
-  bson_t *reached = arena_bson(a);
-  BCON_APPEND(reached, "value", "{", "$_distinctValues", "[", "$$ROOT", "{", "$literal",
-              BCON_UTF8(doc_str(command, "key", "")), "}", "]", "}");
+  bson_t *reached = ARENA_BCON(a, "value", "{", "$_distinctValues", "[", "$$ROOT", "{", "$literal",
+                               BCON_UTF8(doc_str(command, "key", "")), "}", "]", "}");
   bson_value_t replacement = value_doc(reached), field = value_str("$value");
   add_document(to, "$match", command, "query");
   add_stage(to, "$replaceWith", &replacement);

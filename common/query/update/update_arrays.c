@@ -319,8 +319,7 @@ static bool parse_pull(struct update_parser *p, struct update_leaf *l) {
       !strcmp(bson_iter_key(&it), "$not")) {
     return error_set(p->err, ERR_BadValue, "unknown top level operator: $not");
   }
-  bson_t *filter = arena_bson(p->arena);
-  doc_append_value(filter, "", &l->value);
+  bson_t *filter = doc_of_value(p->arena, "", &l->value);
   l->match = match_parse_without_where(p->arena, filter, p->options, p->err);
   return l->match != NULL;
 }

@@ -236,8 +236,7 @@ const struct match_options *update_options(struct arena *a, const bson_t *statem
     return NULL;
   }
   struct match_options *with = arena_memdup(a, o, sizeof *o);
-  bson_t *all = arena_bson(a);
-  bson_concat(all, &constants);
+  bson_t *all = doc_clone(a, &constants);
   if (o->let) bson_concat(all, o->let);
   with->let = all;
   return with;

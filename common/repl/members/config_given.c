@@ -304,10 +304,7 @@ static bool append_settings(const struct repl *r, const bson_t *given, bson_t *o
     BSON_APPEND_DOCUMENT(&settings, "getLastErrorModes", &modes);
   else
     BSON_APPEND_DOCUMENT(&settings, "getLastErrorModes", &empty);
-  BSON_APPEND_DOCUMENT_BEGIN(&settings, "getLastErrorDefaults", &defaults);
-  BSON_APPEND_INT32(&defaults, "w", 1);
-  BSON_APPEND_INT32(&defaults, "wtimeout", 0);
-  bson_append_document_end(&settings, &defaults);
+  BCON_APPEND(&settings, "getLastErrorDefaults", "{", "w", BCON_INT32(1), "wtimeout", BCON_INT32(0), "}");
   bson_oid_t id;
   if (!config_set_id(given, &id) && !config_set_id(r->config, &id)) bson_oid_init(&id, NULL);
   BSON_APPEND_OID(&settings, "replicaSetId", &id);

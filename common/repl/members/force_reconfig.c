@@ -134,8 +134,7 @@ bool survivors_left_behind(const struct repl *r, const bson_t *told) {
 
 static bool ask(struct operation *op, struct repl *r, const char *host, bool suspend, const bson_t **reply,
                 struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "_isSelf", 1);
+  bson_t *body = doc_of_int32(op->arena, "_isSelf", 1);
   if (suspend) BSON_APPEND_BOOL(body, "suspend", true);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
   return remote_call(op, r->remotes, host, &cmd, reply, err);
@@ -467,8 +466,7 @@ void survivors_tell(struct operation *op, struct repl *r, const char *host, uint
   struct error err;
   if (!ask(op, r, host, false, &reply, &err) || !survivors_may_join(r, reply)) return;
   struct position commit = take_position(reply, "commit");
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "_raftBootstrap", 1);
+  bson_t *body = doc_of_int32(op->arena, "_raftBootstrap", 1);
   BSON_APPEND_UTF8(body, "set", r->set_name);
   BSON_APPEND_UTF8(body, "self", host);
   BSON_APPEND_INT64(body, "id", (int64_t)id);

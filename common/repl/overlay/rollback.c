@@ -132,9 +132,8 @@ static void append_record(struct bson_array *history, const bson_t *record, cons
   struct bson_array files = BSON_ARRAY_BEGIN(shown, "files");
   for (struct array_reader all = array_at(record, "files"); array_next_doc(&all, &file);) {
     const char *path = arena_printf(a, "%s/%s", dbpath, doc_str(&file, "path", ""));
-    bson_t *one = arena_bson(a);
-    BCON_APPEND(one, "ns", BCON_UTF8(doc_str(&file, "ns", "")), "path", BCON_UTF8(path), "documents",
-                BCON_INT64(doc_i64(&file, "documents", 0)));
+    bson_t *one = ARENA_BCON(a, "ns", BCON_UTF8(doc_str(&file, "ns", "")), "path", BCON_UTF8(path), "documents",
+                             BCON_INT64(doc_i64(&file, "documents", 0)));
     bson_array_add(&files, one);
   }
   bson_array_end(shown, &files);

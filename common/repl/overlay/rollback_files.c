@@ -189,9 +189,8 @@ static bool save_collection(void *saving, const void *uuid, size_t len, void *va
   log_warn("REPL", "Wrote a rollback file", "namespace:s path:s documents:l", c->ns, path, n);
   s->documents += n;
   if (s->files.n == MAX_LISTED_FILES) return true;
-  bson_t *file = arena_bson(s->arena);
-  BCON_APPEND(file, "ns", BCON_UTF8(c->ns), "path", BCON_UTF8(path + strlen(s->dbpath) + 1), "documents",
-              BCON_INT64(n));
+  bson_t *file = ARENA_BCON(s->arena, "ns", BCON_UTF8(c->ns), "path", BCON_UTF8(path + strlen(s->dbpath) + 1),
+                            "documents", BCON_INT64(n));
   bson_array_add(&s->files, file);
   return true;
 }

@@ -144,8 +144,8 @@ static bson_t *as_aggregate(struct job *j, const char *db) {
   bson_iter_t it;
   if (!bson_iter_init(&it, j->command) || !bson_iter_next(&it)) return NULL;
   add_stages(j, db);
-  bson_t *body = arena_bson(j->arena);
-  BCON_APPEND(body, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages.bson), "cursor", "{", "}");
+  bson_t *body =
+      ARENA_BCON(j->arena, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages.bson), "cursor", "{", "}");
   while (bson_iter_next(&it)) {
     const char *name = bson_iter_key(&it);
     if (is_one_of(name, kept) || (j->action && !strcmp(name, "writeConcern"))) doc_append_iter(body, NULL, &it);
@@ -171,8 +171,7 @@ static void append_result(const struct job *j, const bson_t *answer, bson_t *rep
 // The stored functions travel in the scope, so that every daemon that takes part has them. As in MongoDB, they replace
 // variables of the same name.
 static bool add_stored_functions(struct job *j, struct dispatcher *d, struct request *r, struct error *err) {
-  bson_t *scope = arena_bson(j->arena);
-  bson_concat(scope, j->scope);
+  bson_t *scope = doc_clone(j->arena, j->scope);
   j->scope = scope;
   return stored_functions_read(d, r->op, r->db, scope, err);
 }

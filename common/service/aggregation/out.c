@@ -64,8 +64,7 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
     iter_doc(&index, &it);
     if (!strcmp(doc_str(&index, "name", ""), "_id_") || doc_has(&index, "clustered")) continue;
     // listIndexes omits the simple collation, and createIndexes would substitute the collection's default for it.
-    bson_t *copy = arena_bson(o->r->op->arena);
-    bson_concat(copy, &index);
+    bson_t *copy = doc_clone(o->r->op->arena, &index);
     if (!doc_has(copy, "collation")) BCON_APPEND(copy, "collation", "{", "locale", "simple", "}");
     bson_array_add(&indexes, copy);
   }

@@ -17,10 +17,9 @@ struct reading {
 static void read_all(struct operation *op, size_t i, void *ctx) {
   struct reading *r = ctx;
   struct error err;
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "aggregate", "system.js", "pipeline", "[", "{", "$group", "{", "_id", BCON_NULL, "all", "{",
-              "$push", "$$ROOT", "}", "}", "}", "]", "cursor", "{", "}", "$readPreference", "{", "mode",
-              "primaryPreferred", "}");
+  bson_t *command = ARENA_BCON(op->arena, "aggregate", "system.js", "pipeline", "[", "{", "$group", "{", "_id",
+                               BCON_NULL, "all", "{", "$push", "$$ROOT", "}", "}", "}", "]", "cursor", "{", "}",
+                               "$readPreference", "{", "mode", "primaryPreferred", "}");
   r->ok = dispatch_local(r->dispatcher, op, r->db, command, r->reply, &err);
   if (!r->ok) error_copy(&r->err, &err, r->arena);
 }

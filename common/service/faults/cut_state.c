@@ -39,9 +39,8 @@ static void append_link_state(struct link_state state, bson_t *out) {
 }
 
 const bson_t *cut_link_command(struct arena *a, struct link_end to, struct link_end peer, struct link_state state) {
-  bson_t *command = arena_bson(a);
-  BCON_APPEND(command, "_shardletLink", BCON_UTF8(to.id), "isRouter", BCON_BOOL(to.is_router), "peer",
-              BCON_UTF8(peer.id), "peerIsRouter", BCON_BOOL(peer.is_router));
+  bson_t *command = ARENA_BCON(a, "_shardletLink", BCON_UTF8(to.id), "isRouter", BCON_BOOL(to.is_router), "peer",
+                               BCON_UTF8(peer.id), "peerIsRouter", BCON_BOOL(peer.is_router));
   append_link_state(state, command);
   return command;
 }

@@ -233,10 +233,7 @@ bool parameters_from_options(struct parameters *p, const struct options *o, stru
 // --- the commands ---
 
 static void append_feature_version(bson_t *to) {
-  bson_t version;
-  BSON_APPEND_DOCUMENT_BEGIN(to, "featureCompatibilityVersion", &version);
-  BSON_APPEND_UTF8(&version, "version", "8.0");
-  bson_append_document_end(to, &version);
+  BCON_APPEND(to, "featureCompatibilityVersion", "{", "version", BCON_UTF8("8.0"), "}");
 }
 
 static bool append_one(void *ctx, const void *key, size_t len, void *value) {

@@ -10,8 +10,7 @@ void client_note(const struct request *r, const char *router) {
   bson_t said;
   if (!(r->command->flags & CMD_OP_QUERY) || !r->conn || connection_client(r->conn)) return;
   if (!doc_doc(r->body, "client", &said) || said.len > CLIENT_BYTES) return;
-  bson_t *client = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(&said, client, "mongos", NULL);
+  bson_t *client = DOC_WITHOUT(r->op->arena, &said, "mongos");
   if (router)
     BCON_APPEND(client, "mongos", "{", "host", BCON_UTF8(router), "client", BCON_UTF8(connection_remote(r->conn)), "}");
   connection_set_client(r->conn, client);

@@ -69,8 +69,8 @@ static bson_t *id_filter(struct arena *a, const struct oplog_operation *o) {
 
 static const bson_t *update_command(struct arena *a, const bson_t *body, const struct oplog_operation *o,
                                     const bson_t *statement) {
-  bson_t *command = arena_bson(a);
-  BCON_APPEND(command, "update", BCON_UTF8(strchr(o->ns, '.') + 1), "updates", "[", BCON_DOCUMENT(statement), "]");
+  bson_t *command =
+      ARENA_BCON(a, "update", BCON_UTF8(strchr(o->ns, '.') + 1), "updates", "[", BCON_DOCUMENT(statement), "]");
   if (doc_bool(body, "bypassDocumentValidation", false)) BSON_APPEND_BOOL(command, "bypassDocumentValidation", true);
   append_uuid(o, command);
   return command;
@@ -88,9 +88,8 @@ const bson_t *oplog_operation_replacement(struct arena *a, const bson_t *body, c
 }
 
 static const bson_t *deletion_command(struct arena *a, const struct oplog_operation *o) {
-  bson_t *command = arena_bson(a);
-  BCON_APPEND(command, "delete", BCON_UTF8(strchr(o->ns, '.') + 1), "deletes", "[", "{", "q",
-              BCON_DOCUMENT(id_filter(a, o)), "limit", BCON_INT32(1), "}", "]");
+  bson_t *command = ARENA_BCON(a, "delete", BCON_UTF8(strchr(o->ns, '.') + 1), "deletes", "[", "{", "q",
+                               BCON_DOCUMENT(id_filter(a, o)), "limit", BCON_INT32(1), "}", "]");
   append_uuid(o, command);
   return command;
 }
@@ -162,8 +161,7 @@ static bool check_no_generic_field(struct parser *p, const bson_t *command) {
 
 // The oplog omits the simple collation, for which createIndexes would substitute the collection's default.
 static void add_index(struct parser *p, struct bson_array *indexes, const bson_t *given) {
-  bson_t *spec = arena_bson(p->arena);
-  bson_copy_to_excluding_noinit(given, spec, "createIndexes", NULL);
+  bson_t *spec = DOC_WITHOUT(p->arena, given, "createIndexes");
   if (!doc_has(spec, "collation")) BCON_APPEND(spec, "collation", "{", "locale", "simple", "}");
   bson_array_add(indexes, spec);
 }

@@ -91,9 +91,7 @@ static const char *token_text(struct arena *a, const struct stream_place *p) {
 }
 
 const bson_t *place_token(struct arena *a, const struct stream_place *p) {
-  bson_t *token = arena_bson(a);
-  BSON_APPEND_UTF8(token, "_data", token_text(a, p));
-  return token;
+  return doc_of_str(a, "_data", token_text(a, p));
 }
 
 // --- reading ---

@@ -81,8 +81,7 @@ static bool is_primary_without_faults(const struct holder *m) {
 // that the other members can always be released.
 static bool send_action(struct operation *op, struct holder *to, size_t n, const char *action,
                         const struct hold_step *step, struct error *err) {
-  bson_t *command = arena_bson(op->arena);
-  BSON_APPEND_UTF8(command, "_shardletHold", action);
+  bson_t *command = doc_of_str(op->arena, "_shardletHold", action);
   if (step) BCON_APPEND(command, "operation", BCON_UTF8(step->operation), "step", BCON_UTF8(step->name));
   if (n) op_parallel(op, n, call_holder, &(struct broadcast){op->arena, to, command});
   if (!op_check(op, err)) return false;
@@ -144,8 +143,7 @@ static void append_steps(struct arena *a, bson_t *reply) {
     const char *operation = s->operation;
     struct bson_array list = {.bson = arena_bson(a)};
     for (; s->name && !strcmp(s->operation, operation); s++) {
-      bson_t *step = arena_bson(a);
-      BCON_APPEND(step, "name", BCON_UTF8(s->name), "description", BCON_UTF8(s->description));
+      bson_t *step = ARENA_BCON(a, "name", BCON_UTF8(s->name), "description", BCON_UTF8(s->description));
       bson_array_add(&list, step);
     }
     BSON_APPEND_ARRAY(steps, operation, list.bson);
@@ -155,8 +153,7 @@ static void append_steps(struct arena *a, bson_t *reply) {
 
 // Appends the state of the hold, and returns its description.
 static const char *append_state(struct arena *a, const struct cluster_hold *h, bson_t *reply) {
-  bson_t *hold = arena_bson(a);
-  BSON_APPEND_UTF8(hold, "state", state_names[HOLD_NONE]);
+  bson_t *hold = doc_of_str(a, "state", state_names[HOLD_NONE]);
   if (h->at) cluster_hold_merge(hold, h->at->reply, h->at->daemon->set, h->at->daemon->id);
   const char *text = cluster_hold_text(a, hold);
   struct daemon_list silent = daemon_list_silent(a, &h->members);
@@ -253,8 +250,7 @@ bool request_release(struct operation *op, const struct controller *c, const bso
   if (advances) return send_action(op, h.at, 1, "next", NULL, err) && report_stop(op, c, &h, reply, err);
   if (!send_action(op, h.holders, h.n, "release", NULL, err)) return false;
   BCON_APPEND(reply, "state", BCON_UTF8(state_names[HOLD_NONE]), "released", BCON_BOOL(h.state == HOLD_HELD));
-  bson_t *release = arena_bson(op->arena);
-  BSON_APPEND_UTF8(release, "_shardletHold", "release");
+  bson_t *release = doc_of_str(op->arena, "_shardletHold", "release");
   const char *text = cluster_hold_text(op->arena, reply), *later = repair_later(op, &h.members, release);
   if (later) text = h.state == HOLD_HELD ? arena_printf(op->arena, "%s %s", text, later) : later;
   if (h.state == HOLD_HELD) controller_announce(c, "released", NULL, text);

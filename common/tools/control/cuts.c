@@ -69,9 +69,8 @@ static const char *clients_text(struct arena *a, const struct daemon_list *daemo
 static bool send_client_cut(struct operation *op, const struct change *x, const struct daemon_list *to,
                             const char *from, const bson_t *request, bool cut, struct broadcast_result *result,
                             struct error *err) {
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "_shardletCutClients", BCON_UTF8(from), "cut", BCON_BOOL(cut), "close",
-              BCON_BOOL(doc_bool(request, "close", false)), "forMs", BCON_INT64(x->for_ms));
+  bson_t *command = ARENA_BCON(op->arena, "_shardletCutClients", BCON_UTF8(from), "cut", BCON_BOOL(cut), "close",
+                               BCON_BOOL(doc_bool(request, "close", false)), "forMs", BCON_INT64(x->for_ms));
   bool ok = broadcast_fault(op, to, command, !cut, result, err);
   for (size_t i = 0; i < result->done.n; i++) {
     struct daemon_list one = {&result->done.items[i], 1};
@@ -306,8 +305,7 @@ bool request_join(struct operation *op, const struct controller *c, const bson_t
   (void)send_client_cut(op, &x, &asked, ALL_CLIENTS, request, false, &clients, &ignored);
   if (clients.done.n) text = join_lines(a, clients_text(a, &clients.done, ALL_CLIENTS, request, false), text);
   add_missing(a, &x.changed, &clients.done);
-  bson_t *join = arena_bson(a);
-  BSON_APPEND_UTF8(join, "_shardletNetwork", "join");
+  bson_t *join = doc_of_str(a, "_shardletNetwork", "join");
   if (!c->keeps_cuts) text = join_lines(a, repair_later(op, &asked, join), text);
   if (!text) text = clients.later;
   if (!text && what) return fail_not_cut(a, &asked, err);

@@ -21,9 +21,8 @@ enum { CALL_MS = 10000, POLL_MS = 20 };
 
 static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err) {
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s", d->name, d->state);
-  bson_t *command = arena_bson(op->arena);
-  BSON_APPEND_UTF8(command, "_shardletNetwork", isolated ? "cut" : "join");
-  BSON_APPEND_INT64(command, "forMs", for_ms);
+  bson_t *command =
+      ARENA_BCON(op->arena, "_shardletNetwork", BCON_UTF8(isolated ? "cut" : "join"), "forMs", BCON_INT64(for_ms));
   late_repairs_await(op, d);
   if (!daemon_call(op, d, command, CALL_MS, NULL, err)) return error_prefix(err, "%s", d->name);
   discovery_note_cut(d, isolated);

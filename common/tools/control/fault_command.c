@@ -62,8 +62,7 @@ bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply
                      "%s takes 'kill', 'revive', 'pause', 'continue', 'cut', 'join', 'delay', 'lag', 'stall', 'hold', "
                      "'release', 'step-down' or 'restart'.",
                      r->name);
-  bson_t *fields = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(r->body, fields, r->name, NULL);
+  bson_t *fields = DOC_WITHOUT(r->op->arena, r->body, r->name);
   bson_t *request = fault_options_read(r->op->arena, r->coll, fields, err);
   if (!request) return false;
   r->waited = true;

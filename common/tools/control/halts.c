@@ -31,8 +31,7 @@ static bool is_halting(const bson_t *faults) {
 
 static bool halt(struct operation *op, const struct controller *c, struct roster_daemon *d, const char *fault,
                  int64_t for_ms, struct error *err) {
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms));
+  bson_t *command = ARENA_BCON(op->arena, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms));
   bool ok = is_this_process(op->arena, d) ? self_halt_after_reply(c->client, fault, for_ms, err)
                                           : daemon_call(op, d, command, CALL_MS, NULL, err);
   if (!ok) return error_prefix(err, "%s", d->name);
@@ -46,8 +45,7 @@ static bool halt(struct operation *op, const struct controller *c, struct roster
 
 // Waits until the daemon serves again, so that its replica set can spare the next one.
 static bool await_return(struct operation *op, const struct controller *c, struct roster_daemon *d, struct error *err) {
-  bson_t *command = arena_bson(op->arena);
-  BSON_APPEND_INT32(command, "_shardletFaults", 1);
+  bson_t *command = doc_of_int32(op->arena, "_shardletFaults", 1);
   for (int64_t until_ms = clock_mono_ms() + RESTART_MS; clock_mono_ms() < until_ms;) {
     const bson_t *faults;
     if (!op_sleep(op, POLL_MS, err)) return false;

@@ -294,9 +294,8 @@ void point_health_append(struct arena *a, const struct point_health *point, bson
   struct bson_array rows = {.bson = arena_bson(a)};
   for (enum backlog_cause cause = 0; cause < BACKLOG_CAUSES; cause++) {
     for (size_t i = 0; i < point->awaits[cause].n; i++) {
-      bson_t *row = arena_bson(a);
-      BCON_APPEND(row, "name", BCON_UTF8(point->awaits[cause].items[i]->name), "cause",
-                  BCON_UTF8(backlog_cause_name(cause)));
+      bson_t *row = ARENA_BCON(a, "name", BCON_UTF8(point->awaits[cause].items[i]->name), "cause",
+                               BCON_UTF8(backlog_cause_name(cause)));
       bson_array_add(&rows, row);
     }
   }

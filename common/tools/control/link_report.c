@@ -32,9 +32,7 @@ const bson_t *link_report_new(struct arena *a, const bson_t *status) {
     if (silent_ms >= LINK_SILENT_MS) bson_array_add_str(&unheard, host);
     if (!hears_primary && applied_ts(&row) > applied_ts(&own)) bson_array_add_str(&ahead, host);
   }
-  bson_t *report = arena_bson(a);
-  BCON_APPEND(report, "unheard", BCON_ARRAY(unheard.bson), "ahead", BCON_ARRAY(ahead.bson));
-  return report;
+  return ARENA_BCON(a, "unheard", BCON_ARRAY(unheard.bson), "ahead", BCON_ARRAY(ahead.bson));
 }
 
 bool link_report_lists(const bson_t *report, const char *field, const char *host) {

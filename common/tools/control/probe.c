@@ -29,8 +29,7 @@ const bson_t *probe_send(struct operation *op, const struct probe_target *t, con
 
 // Returns NULL also for an error that says nothing about the daemon's role, such as that of a shutdown.
 static const bson_t *ask(struct operation *op, const struct probe_target *t, const char *name, const char **failure) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, name, 1);
+  bson_t *body = doc_of_int32(op->arena, name, 1);
   if (t->cursor && !strcmp(name, "_shardletFaults")) (void)bson_concat(body, t->cursor);
   const bson_t *reply = probe_send(op, t, body, failure);
   return reply && !error_is_retriable((int32_t)doc_i64(reply, "code", 0)) ? reply : NULL;
@@ -73,8 +72,7 @@ static void append_majority_point(struct arena *a, const bson_t *status, bson_t 
 // Returns the faults together with the conditions that all reports show beside them (see struct probe_result).
 static const bson_t *with_conditions(struct arena *a, const bson_t *faults, const bson_t *status) {
   bson_t state, history;
-  bson_t *all = arena_bson(a);
-  (void)bson_concat(all, faults);
+  bson_t *all = doc_clone(a, faults);
   // The number of free bytes would make each probe a new event.
   if (doc_has(status, "lowDiskSpace")) BSON_APPEND_BOOL(all, "lowDiskSpace", true);
   if (doc_doc(status, "initialSyncStatus", &state) && doc_has(&state, "requiredFreeBytes"))

@@ -32,9 +32,8 @@ static bool slow_down(struct operation *op, const struct controller *c, bool lag
   if (lags && (asked.items[0]->is_router || roster_set(c->roster, asked.items[0]->set).n == 1))
     return error_set(err, ERR_BadValue,
                      "%s has no secondary. Only members of a replica set with --members 2 or more can lag.", what);
-  bson_t *command = arena_bson(a);
-  BCON_APPEND(command, lags ? "_shardletLag" : "_shardletDelay", BCON_INT64(ms), "jitterMs", BCON_INT64(jitter_ms),
-              "forMs", BCON_INT64(for_ms));
+  bson_t *command = ARENA_BCON(a, lags ? "_shardletLag" : "_shardletDelay", BCON_INT64(ms), "jitterMs",
+                               BCON_INT64(jitter_ms), "forMs", BCON_INT64(for_ms));
   if (!broadcast_fault(op, &asked, command, !ms, &result, err)) return false;
   struct daemon_list done = result.done;
   for (size_t i = 0; i < done.n; i++) {

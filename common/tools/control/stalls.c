@@ -14,9 +14,7 @@ static struct daemon_list data_members(struct arena *a, const struct daemon_list
 }
 
 static const bson_t *stall_command(struct arena *a, bool stalls, int64_t for_ms) {
-  bson_t *command = arena_bson(a);
-  BCON_APPEND(command, "_shardletStallWrites", BCON_BOOL(stalls), "forMs", BCON_INT64(for_ms));
-  return command;
+  return ARENA_BCON(a, "_shardletStallWrites", BCON_BOOL(stalls), "forMs", BCON_INT64(for_ms));
 }
 
 bool request_stall(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,

@@ -140,9 +140,7 @@ static int record(struct aborted_transactions *all, struct aborted **link) {
 // --- other routers ---
 
 static bson_t *message_about(const struct request *r) {
-  bson_t *body = arena_bson(r->op->arena);
-  doc_append_uuid(body, "_shardletChaosAborted", r->lsid);
-  return body;
+  return doc_of_uuid(r->op->arena, "_shardletChaosAborted", r->lsid);
 }
 
 // Returns whether all other routers have replied.

@@ -7,10 +7,9 @@
 static void append_steps(struct arena *a, const struct attempt *x, bson_t *body) {
   struct bson_array steps = {.bson = arena_bson(a)};
   for (const struct step *s = x->steps; s < x->steps + x->n; s++) {
-    bson_t *doc = arena_bson(a);
-    BCON_APPEND(doc, "method", BCON_INT32((int32_t)s->method), "ns", BCON_UTF8(s->ns), "shape",
-                BCON_DOCUMENT((bson_t *)s->shape), "hadEffect", BCON_BOOL(s->had_effect), "line",
-                BCON_INT32(s->origin.line), "inCallback", BCON_BOOL(s->origin.in_callback));
+    bson_t *doc = ARENA_BCON(a, "method", BCON_INT32((int32_t)s->method), "ns", BCON_UTF8(s->ns), "shape",
+                             BCON_DOCUMENT((bson_t *)s->shape), "hadEffect", BCON_BOOL(s->had_effect), "line",
+                             BCON_INT32(s->origin.line), "inCallback", BCON_BOOL(s->origin.in_callback));
     if (s->origin.file != NULL) BSON_APPEND_UTF8(doc, "file", s->origin.file);
     bson_array_add(&steps, doc);
   }

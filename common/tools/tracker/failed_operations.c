@@ -107,8 +107,7 @@ static void note_activity(struct failed_operations *f, const struct request *r) 
   int64_t now_ms = clock_wall_ms();
   if (now_ms < f->active_ms[has_hook] + ACTIVITY_MS) return;
   f->active_ms[has_hook] = now_ms;
-  bson_t *entry = arena_bson(r->op->arena);
-  BSON_APPEND_BOOL(entry, "active", has_hook);
+  bson_t *entry = ARENA_BCON(r->op->arena, "active", BCON_BOOL(has_hook));
   (void)error_journal_append(&f->journal, entry);
 }
 
@@ -293,8 +292,7 @@ static struct lasting_error error_with(const struct request *r, const char *mark
 static bool is_awaited(struct failed_operations *f, const struct request *r, uint64_t key, struct lasting_error *e) {
   const struct awaited_retry *retry = map_gets(f->retries, hexadecimal(r, key));
   if (!retry || retry->remaining <= 0 || (!r->has_txn_number && clock_wall_ms() > retry->until_ms)) return false;
-  bson_t *entry = arena_bson(r->op->arena);
-  BSON_APPEND_UTF8(entry, "retried", hexadecimal(r, key));
+  bson_t *entry = doc_of_str(r->op->arena, "retried", hexadecimal(r, key));
   // With timeoutMS, a driver sends maxTimeMS and retries until that time has expired.
   *e = error_with(r, retry->marker, retry->remaining == 1 && r->max_time_ms);
   return error_journal_append(&f->journal, entry);

@@ -72,8 +72,7 @@ static void abort_attempt(struct injector *in, struct request *r, struct attempt
   x = current_attempt(r);
   bool other_routers = !is_compared || (x && attempt_share(r, x)); // a survey of statements does not find out
   const char *moment = commits ? "its commit" : kind == FAULT_CONFLICT ? "its first write" : "a statement";
-  bson_t *labels = arena_bson(a);
-  BCON_APPEND(labels, "errorLabels", "[", "TransientTransactionError", "]");
+  bson_t *labels = ARENA_BCON(a, "errorLabels", "[", "TransientTransactionError", "]");
   aborted_add(&in->aborted, r, labels, arena_printf(a, "%s at %s", moment, time_of_day(a, e.at_ms)), event);
   if (other_routers) aborted_share(&in->aborted, r);
 }

@@ -162,8 +162,7 @@ static void append_events(struct arena *a, struct merged *m, bson_t *chaos) {
   for (size_t i = 0; i < m->n && i < MAX_FAULT_EVENTS && events.bytes < EVENTS_BYTES; i++) {
     const bson_t *event = m->events[i].event;
     if (m->events[i].was_retried && !doc_has(event, "outcome")) {
-      bson_t *resolved = arena_bson(a);
-      bson_concat(resolved, event);
+      bson_t *resolved = doc_clone(a, event);
       BSON_APPEND_UTF8(resolved, "outcome", outcome_names[OUTCOME_RETRIED]);
       event = resolved;
     }

@@ -151,8 +151,7 @@ bool lose_first_reply(struct injector *in, const struct request *r, bson_t *repl
   if (victim.spared && !r->autocommit_given) victim_note_suspect(process_tracker, &victim, "spared");
   if (victim.spared || !injector_is_first(in, FAULT_LOST_REPLY, victim_hash(0, &victim))) return false;
   // Nearly every write would be a suspect and displace the others, so the event has the token for a baseline.
-  bson_t *subject = arena_bson(r->op->arena);
-  bson_concat(subject, victim_describe(r->op->arena, &victim));
+  bson_t *subject = doc_clone(r->op->arena, victim_describe(r->op->arena, &victim));
   BCON_APPEND(subject, "spares", "[", BCON_UTF8(victim.token), "]");
   lose_retried_reply(in, r, subject, reply);
   return true;

@@ -35,9 +35,7 @@ void tracker_build_shape(struct tracker *t, const struct statement *s, const bso
 
 // The findings whose shapes are not kept share one shape, so that they still fail a build.
 const bson_t *overflow_shape(struct arena *a) {
-  bson_t *shape = arena_bson(a);
-  BSON_APPEND_UTF8(shape, "$overflow", "?");
-  return shape;
+  return doc_of_str(a, "$overflow", "?");
 }
 
 int64_t observed_writes(const struct observation *o, const struct statement *s) {

@@ -108,8 +108,7 @@ static void append_event(const struct outage *o, const bson_t *event) {
 
 static void note_client(struct outage *o, const struct request *r) {
   if (o->has_client || !client_is_application(r)) return;
-  bson_t *event = arena_bson(r->op->arena);
-  BSON_APPEND_INT64(event, "at", clock_mono_ms());
+  bson_t *event = ARENA_BCON(r->op->arena, "at", BCON_INT64(clock_mono_ms()));
   append_event(o, event);
   o->has_client = true;
 }

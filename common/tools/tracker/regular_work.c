@@ -190,10 +190,9 @@ const bson_t *work_event(struct work_kind *k, const struct request *r, int32_t c
     struct origin origin = origin_of(r);
     k->source = (struct position){origin.file, origin.line};
   }
-  bson_t *event = arena_bson(r->op->arena);
-  BCON_APPEND(event, "at", BCON_INT64(now), "work", BCON_INT64(k->id), "code", BCON_INT32(code), "method",
-              BCON_UTF8(k->method), "ns", BCON_UTF8(k->ns), "fields", BCON_UTF8(k->fields), "cursor",
-              BCON_BOOL(k->is_cursor), "resumes", BCON_BOOL(resumes));
+  bson_t *event = ARENA_BCON(r->op->arena, "at", BCON_INT64(now), "work", BCON_INT64(k->id), "code", BCON_INT32(code),
+                             "method", BCON_UTF8(k->method), "ns", BCON_UTF8(k->ns), "fields", BCON_UTF8(k->fields),
+                             "cursor", BCON_BOOL(k->is_cursor), "resumes", BCON_BOOL(resumes));
   if (k->source.file && k->source.line)
     BCON_APPEND(event, "file", BCON_UTF8(k->source.file), "line", BCON_INT32(k->source.line));
   return event;

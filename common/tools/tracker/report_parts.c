@@ -80,9 +80,9 @@ static void add_suspect(struct report_draft *x, const struct finding *f, struct 
   if (f->kind != FINDING_SUSPECT && (!is_error || f->tests.count == 0)) return;
   if (!is_error) tally_merge(x->all->arena, &t, &f->application);
   tally_merge(x->all->arena, &t, &f->tests);
-  bson_t *doc = arena_bson(x->arena);
-  BCON_APPEND(doc, "cause", BCON_UTF8(is_error || f->cause == NULL ? finding_kind_name(f->kind) : f->cause), "ns",
-              BCON_UTF8(f->ns), "method", BCON_UTF8(f->method), "shape", BCON_DOCUMENT((bson_t *)f->shape));
+  bson_t *doc =
+      ARENA_BCON(x->arena, "cause", BCON_UTF8(is_error || f->cause == NULL ? finding_kind_name(f->kind) : f->cause),
+                 "ns", BCON_UTF8(f->ns), "method", BCON_UTF8(f->method), "shape", BCON_DOCUMENT((bson_t *)f->shape));
   tally_append(&t, doc);
   names_append(&f->labels, "labels", doc);
   if (f->spares.n > 0) names_append(&f->spares, "spares", doc);

@@ -81,8 +81,7 @@ static const bson_t *describe_stack(struct arena *a, const struct call_stack *st
   struct bson_array frames = {.bson = arena_bson(a)};
   bson_t *doc = arena_bson(a);
   for (size_t i = 0; i <= MAX_CALLERS && stack->frames[i].file != NULL; i++) {
-    bson_t *frame = arena_bson(a);
-    BCON_APPEND(frame, "file", BCON_UTF8(stack->frames[i].file), "line", BCON_INT32(stack->frames[i].line));
+    bson_t *frame = ARENA_BCON(a, "file", BCON_UTF8(stack->frames[i].file), "line", BCON_INT32(stack->frames[i].line));
     bson_array_add(&frames, frame);
   }
   BSON_APPEND_ARRAY(doc, "frames", frames.bson);

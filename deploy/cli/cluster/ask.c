@@ -108,8 +108,7 @@ int launcher_request_print(const struct command_line *line, const bson_t *reques
 int ask_status(const char *name, struct command_line *line) {
   struct error err;
   const bson_t *reply;
-  bson_t *request = arena_bson(line->arena);
-  BSON_APPEND_UTF8(request, "do", name);
+  bson_t *request = doc_of_str(line->arena, "do", name);
   if (!request_selected(line, request, &reply, &err)) return fail(&err);
   return status_print(line->arena, reply, NULL, options_has(line->options, "json"));
 }

@@ -19,9 +19,9 @@ static const char ROWS[] = "cursor.firstBatch";
 
 bool balancing_set_chunk_size(struct operation *op, struct fleet *f, struct error *err) {
   if (!f->settings.chunk_mb) return true;
-  bson_t *update = arena_bson(op->arena);
-  BCON_APPEND(update, "update", "settings", "updates", "[", "{", "q", "{", "_id", "chunksize", "}", "u", "{", "$set",
-              "{", "value", BCON_INT32(f->settings.chunk_mb), "}", "}", "upsert", BCON_BOOL(true), "}", "]");
+  bson_t *update =
+      ARENA_BCON(op->arena, "update", "settings", "updates", "[", "{", "q", "{", "_id", "chunksize", "}", "u", "{",
+                 "$set", "{", "value", BCON_INT32(f->settings.chunk_mb), "}", "}", "upsert", BCON_BOOL(true), "}", "]");
   struct remote_command command = {.db = "config", .body = update, .timeout_ms = CALL_MS};
   const bson_t *reply;
   // A config server of higher priority can take over just after the start, and the update may safely be repeated.

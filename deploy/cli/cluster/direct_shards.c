@@ -61,8 +61,7 @@ static bool add_spare(struct operation *op, const struct cluster_access *c, cons
     return false;
   if (array_find_doc(shards, "shards", "_id", name, &row))
     return error_set(err, ERR_IllegalOperation, "%s is already a shard, and the compose file has no other.", name);
-  bson_t *hello = arena_bson(op->arena);
-  BSON_APPEND_INT32(hello, "hello", 1);
+  bson_t *hello = doc_of_int32(op->arena, "hello", 1);
   if (!call_members(op, (struct uri){.security = x->uri.security}, address, "admin", hello, &ignored, err))
     return error_set(err, ERR_HostUnreachable, "%s is not running. Start it first:\n  %s --profile sh3 up -d --wait",
                      name, user_compose_command(op->arena));

@@ -28,8 +28,7 @@ static void append_peers(const struct command_line *line, bson_t *request) {
 
 static bson_t *request_for(const char *name, const struct command_line *line) {
   static const char *const texts[] = {"for", "jitter"};
-  bson_t *request = arena_bson(line->arena);
-  BSON_APPEND_UTF8(request, "do", name);
+  bson_t *request = doc_of_str(line->arena, "do", name);
   if (line->n_words) BSON_APPEND_UTF8(request, "what", line->words[0]);
   for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
     if (options_has(line->options, texts[i]))
@@ -45,8 +44,7 @@ static int send_and_print(const struct command_line *line, const bson_t *request
   struct arena *a = line->arena;
   struct error err;
   struct uri uri;
-  bson_t *fields = arena_bson(a);
-  bson_copy_to_excluding_noinit(request, fields, "do", NULL);
+  bson_t *fields = DOC_WITHOUT(a, request, "do");
   if (!fault_options_read(a, doc_str(request, "do", ""), fields, &err)) return print_error(&err);
   if (!locate_bypasses_launcher(line)) return launcher_request_print(line, request);
   bson_t *command = arena_bson(a), *result = arena_bson(a);

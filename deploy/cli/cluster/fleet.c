@@ -45,8 +45,7 @@ bool member_call(struct operation *op, const struct member *m, const char *db, c
 
 bool member_ask(struct operation *op, const struct member *m, const char *command, int64_t timeout_ms,
                 const bson_t **reply, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, command, 1);
+  bson_t *body = doc_of_int32(op->arena, command, 1);
   return member_call(op, m, "admin", body, timeout_ms, reply, err);
 }
 

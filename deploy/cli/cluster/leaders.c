@@ -20,8 +20,7 @@ enum { REPLY_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000, START_MS 
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m) {
   struct error ignored;
   const bson_t *reply;
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "hello", 1);
+  bson_t *body = doc_of_int32(op->arena, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS, .probe = true};
   return member_reachable(m) && remote_call(op, f->remotes, m->host, &command, &reply, &ignored);
 }

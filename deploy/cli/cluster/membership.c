@@ -157,8 +157,8 @@ void membership_mark_shard(struct set *set, bool removed) {
 
 static bool read_all(struct operation *op, const struct member *config, const char *collection, const bson_t **reply) {
   struct error ignored;
-  bson_t *find = arena_bson(op->arena);
-  BCON_APPEND(find, "find", BCON_UTF8(collection), "batchSize", BCON_INT32(INT32_MAX), "singleBatch", BCON_BOOL(true));
+  bson_t *find = ARENA_BCON(op->arena, "find", BCON_UTF8(collection), "batchSize", BCON_INT32(INT32_MAX), "singleBatch",
+                            BCON_BOOL(true));
   return member_call(op, config, "config", find, CALL_MS, reply, &ignored);
 }
 

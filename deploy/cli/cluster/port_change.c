@@ -42,8 +42,7 @@ static const bson_t *moved_config(struct arena *a, const struct set *set) {
     const char *host = doc_str(&row, "host", "");
     const struct member *m = membership_find(set, host);
     bool moves = m && port_of_host(host) != m->port;
-    bson_t *member = arena_bson(a);
-    bson_copy_to_excluding_noinit(&row, member, "host", NULL);
+    bson_t *member = DOC_WITHOUT(a, &row, "host");
     BSON_APPEND_UTF8(member, "host", moves ? m->host : host);
     bson_array_add(&members, member);
     changed |= moves;
@@ -61,8 +60,7 @@ static bool move_members(struct operation *op, struct set *set, struct error *er
     return error_set(err, ERR_IllegalOperation, "%s is a copy of the set that runs at %s.", set->name, found.original);
   const bson_t *config = found.newest ? moved_config(op->arena, set) : NULL;
   if (config) {
-    bson_t *command = arena_bson(op->arena);
-    BCON_APPEND(command, "replSetReconfig", BCON_DOCUMENT(config), "force", BCON_BOOL(true));
+    bson_t *command = ARENA_BCON(op->arena, "replSetReconfig", BCON_DOCUMENT(config), "force", BCON_BOOL(true));
     if (!check_ports_unlisted(set->fleet, fleet_next(set->fleet, NULL, set)->port, s->members, err) ||
         !member_call(op, found.newest, "admin", command, CALL_MS, NULL, err) || !survey_set(op, set, &found, err))
       return false;

@@ -30,8 +30,7 @@ static bool call_fleet(struct operation *op, void *fleet, const char *name, cons
 
 bool shards_command(struct operation *op, const struct cluster_access *c, const char *command, const char *name,
                     const bson_t **result, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_UTF8(body, command, name);
+  bson_t *body = doc_of_str(op->arena, command, name);
   return c->call(op, c->ctx, NULL, "admin", body, result, err);
 }
 
@@ -84,9 +83,9 @@ bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bso
 // A shard cannot receive a range while it keeps orphans in it, which it does for orphanCleanupDelaySecs after it gave
 // the range away. Without this, a shard that was added a minute ago could not be drained for a quarter of an hour.
 static void hurry_deletions(struct operation *op, const struct cluster_access *c, const char *shard) {
-  bson_t *update = arena_bson(op->arena);
-  BCON_APPEND(update, "update", "rangeDeletions", "updates", "[", "{", "q", "{", "whenToClean", "delayed", "}", "u",
-              "{", "$set", "{", "whenToClean", "now", "}", "}", "multi", BCON_BOOL(true), "}", "]");
+  bson_t *update =
+      ARENA_BCON(op->arena, "update", "rangeDeletions", "updates", "[", "{", "q", "{", "whenToClean", "delayed", "}",
+                 "u", "{", "$set", "{", "whenToClean", "now", "}", "}", "multi", BCON_BOOL(true), "}", "]");
   const bson_t *reply;
   struct error ignored; // the next poll tries again
   (void)c->call(op, c->ctx, shard, "config", update, &reply, &ignored);

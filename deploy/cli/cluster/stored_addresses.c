@@ -79,10 +79,10 @@ static bool await_applied(struct operation *op, const struct member *primary, st
 bool stored_update_identity(struct operation *op, struct set *shard, struct error *err) {
   static const char field[] = "configsvrConnectionString";
   const struct set *config = shard->fleet->sets;
-  bson_t *update = arena_bson(op->arena);
-  BCON_APPEND(update, "update", "system.version", "updates", "[", "{", "q", "{", "_id", "shardIdentity", "}", "u", "{",
-              "$set", "{", field, BCON_UTF8(membership_address(op->arena, config)), "}", "}", "}", "]", "writeConcern",
-              "{", "w", BCON_INT32(1), "}");
+  bson_t *update =
+      ARENA_BCON(op->arena, "update", "system.version", "updates", "[", "{", "q", "{", "_id", "shardIdentity", "}", "u",
+                 "{", "$set", "{", field, BCON_UTF8(membership_address(op->arena, config)), "}", "}", "}", "]",
+                 "writeConcern", "{", "w", BCON_INT32(1), "}");
   struct primary_call call = {.body = update, .timeout_ms = CALL_MS};
   if (primary_call_run(op, shard, &call, err)) return await_applied(op, call.primary, err);
   return stores_current(op, shard, "admin", "system.version", field, config);
@@ -90,9 +90,8 @@ bool stored_update_identity(struct operation *op, struct set *shard, struct erro
 
 bool stored_update_shard(struct operation *op, struct set *shard, struct error *err) {
   struct set *config = shard->fleet->sets;
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "_configsvrSetShardHosts", BCON_UTF8(shard->name), "host",
-              BCON_UTF8(membership_address(op->arena, shard)));
+  bson_t *command = ARENA_BCON(op->arena, "_configsvrSetShardHosts", BCON_UTF8(shard->name), "host",
+                               BCON_UTF8(membership_address(op->arena, shard)));
   // ShardNotFound means that the shard was removed, or that it has not been added yet.
   return primary_call_run(op, config, &(struct primary_call){.body = command, .timeout_ms = CALL_MS}, err) ||
          err->code == ERR_ShardNotFound || stores_current(op, config, "config", "shards", "host", shard);

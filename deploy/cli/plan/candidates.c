@@ -46,14 +46,11 @@ static void propose(struct study *s, const bson_t *pattern, unsigned origins, bo
 }
 
 static bson_t *ranged_key(struct study *s, const char *path) {
-  bson_t *pattern = arena_bson(s->arena);
-  BSON_APPEND_INT32(pattern, path, 1);
-  return pattern;
+  return doc_of_int32(s->arena, path, 1);
 }
 
 static void propose_field(struct study *s, const char *path, unsigned origins) {
-  bson_t *hashed = arena_bson(s->arena);
-  BSON_APPEND_UTF8(hashed, path, "hashed");
+  bson_t *hashed = doc_of_str(s->arena, path, "hashed");
   propose(s, ranged_key(s, path), origins, false);
   propose(s, hashed, origins, false);
 }

@@ -54,9 +54,7 @@ static void append_problems(struct arena *a, bson_t *doc, const struct candidate
   struct bson_array list = {.bson = arena_bson(a)};
   for (enum problem_kind kind = 0; kind < PROBLEM_KINDS; kind++) {
     if (!c->problems[kind]) continue;
-    bson_t *one = arena_bson(a);
-    BSON_APPEND_UTF8(one, "kind", problem_name(kind));
-    BSON_APPEND_UTF8(one, "explanation", c->problems[kind]);
+    bson_t *one = ARENA_BCON(a, "kind", BCON_UTF8(problem_name(kind)), "explanation", BCON_UTF8(c->problems[kind]));
     bson_array_add(&list, one);
   }
   BSON_APPEND_ARRAY(doc, "problems", list.bson);
@@ -178,10 +176,8 @@ void plan_format_json(const struct plan *p, struct buf *out, FILE *file) {
   }
   buf_printf(out, "\n  ],\n  \"sources\": [");
   for (size_t i = 0; i < p->n_sources; i++) {
-    bson_t *doc = arena_bson(a);
-    BSON_APPEND_UTF8(doc, "file", p->sources[i].name);
-    BSON_APPEND_INT64(doc, "queries", p->sources[i].queries);
-    BSON_APPEND_DOCUMENT(doc, "skipped", p->sources[i].skipped);
+    bson_t *doc = ARENA_BCON(a, "file", BCON_UTF8(p->sources[i].name), "queries", BCON_INT64(p->sources[i].queries),
+                             "skipped", BCON_DOCUMENT(p->sources[i].skipped));
     add_line(a, out, i ? ",\n    " : "\n    ", doc, 0);
   }
   buf_printf(out, "\n  ],\n  \"notes\": [");

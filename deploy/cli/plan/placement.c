@@ -67,8 +67,7 @@ void place_evenly(struct arena *a, const char *path, size_t shards, struct place
   struct chunk chunks[MAX_PLANNED_SHARDS];
   int64_t points[MAX_PLANNED_SHARDS];
   struct shard_key key = {.n = 1, .paths = &path, .hashed = 0};
-  bson_t *pattern = arena_bson(a);
-  BSON_APPEND_UTF8(pattern, path, "hashed");
+  bson_t *pattern = doc_of_str(a, path, "hashed");
   key.pattern = pattern;
   hashed_split_points(shards, points);
   const bson_t *min = shard_key_global_min(&key, a);

@@ -129,10 +129,8 @@ static const bson_t *create_index(struct arena *a, const struct collection_plan 
 }
 
 static const bson_t *unhide_index(struct arena *a, const char *collection, const char *name) {
-  bson_t *command = arena_bson(a);
-  BCON_APPEND(command, "collMod", BCON_UTF8(collection), "index", "{", "name", BCON_UTF8(name), "hidden",
-              BCON_BOOL(false), "}");
-  return command;
+  return ARENA_BCON(a, "collMod", BCON_UTF8(collection), "index", "{", "name", BCON_UTF8(name), "hidden",
+                    BCON_BOOL(false), "}");
 }
 
 // A dump does not say whether an index is multikey, so only the server can decide about a longer index.
@@ -160,8 +158,7 @@ static struct sharding_commands index_commands(struct arena *a, const struct col
 // --- sharding ---
 
 static bson_t *key_command(struct arena *a, const char *name, const struct collection_plan *c, const bson_t *key) {
-  bson_t *command = arena_bson(a);
-  BSON_APPEND_UTF8(command, name, c->ns);
+  bson_t *command = doc_of_str(a, name, c->ns);
   BSON_APPEND_DOCUMENT(command, "key", key);
   append_simple_collation(command, c);
   return command;

@@ -49,8 +49,8 @@ static bool keeps_guesses(const struct baseline_search *s) {
 }
 
 static const bson_t *document_of(const struct baseline_search *s) {
-  bson_t *doc = arena_bson(s->arena);
-  BCON_APPEND(doc, "findings", BCON_ARRAY(s->findings.bson), "suspects", BCON_ARRAY(s->of_tests.bson));
+  bson_t *doc =
+      ARENA_BCON(s->arena, "findings", BCON_ARRAY(s->findings.bson), "suspects", BCON_ARRAY(s->of_tests.bson));
   if (keeps_guesses(s)) BSON_APPEND_ARRAY(doc, "spared", s->guesses.bson);
   baseline_append_version(doc, s->plain_set);
   return doc;

@@ -29,8 +29,7 @@ static bool is_transaction(const bson_t *finding) {
 }
 
 static const char *nameless_group(struct arena *a, const bson_t *finding) {
-  bson_t *nameless = arena_bson(a);
-  bson_copy_to_excluding_noinit(finding, nameless, "ns", is_transaction(finding) ? "shape" : NULL, NULL);
+  bson_t *nameless = DOC_WITHOUT(a, finding, "ns", is_transaction(finding) ? "shape" : NULL);
   return finding_group(a, nameless);
 }
 

@@ -46,9 +46,8 @@ int command_report(const char *name, struct command_line *line) {
   struct error err = {0};
   if (!report_settings_read(line, &settings, &err) || !publish_check(line->arena, &settings, &err))
     return print_error(&err);
-  bson_t *request = arena_bson(line->arena);
-  BSON_APPEND_UTF8(request, "do", name);
-  BSON_APPEND_BOOL(request, "clear", options_has(line->options, "clear"));
+  bson_t *request =
+      ARENA_BCON(line->arena, "do", BCON_UTF8(name), "clear", BCON_BOOL(options_has(line->options, "clear")));
   const bson_t *report = send_request(line, request, &err);
   if (!report) return print_error(&err);
   if (report_is_of_plain_set(report) && !topology_reject_option(line, "saveKeys", &err)) return print_error(&err);

@@ -163,9 +163,8 @@ static const bson_t *sarif_result(const struct report *r, const struct issue *is
 }
 
 static void add_notification(struct arena *a, const char *level, const char *text, struct bson_array *all) {
-  bson_t *notification = arena_bson(a);
-  BCON_APPEND(notification, "level", BCON_UTF8(level), "message", "{", "text",
-              BCON_UTF8(escaped_message(a, text_plain(a, text))), "}");
+  bson_t *notification = ARENA_BCON(a, "level", BCON_UTF8(level), "message", "{", "text",
+                                    BCON_UTF8(escaped_message(a, text_plain(a, text))), "}");
   bson_array_add(all, notification);
 }
 
@@ -186,8 +185,7 @@ void format_sarif(const struct report *r, struct buf *out) {
   struct bson_array rules = {.bson = arena_bson(a)}, results = {.bson = arena_bson(a)};
   for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++) {
     if (r->plain_set && !(k->properties & KIND_ON_PLAIN_SET)) continue;
-    bson_t *rule = arena_bson(a);
-    BCON_APPEND(rule, "id", BCON_UTF8(k->name), "shortDescription", "{", "text", BCON_UTF8(k->title), "}");
+    bson_t *rule = ARENA_BCON(a, "id", BCON_UTF8(k->name), "shortDescription", "{", "text", BCON_UTF8(k->title), "}");
     BCON_APPEND(rule, "fullDescription", "{", "text", BCON_UTF8(arena_printf(a, "%s. %s", k->title, k->help)), "}",
                 "help", "{", "text", BCON_UTF8(k->help), "}");
     bson_array_add(&rules, rule);

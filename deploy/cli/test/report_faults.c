@@ -26,9 +26,7 @@ const char *request_label(struct arena *a, const bson_t *doc) {
 
 // The event of a commit has the fields of its transaction's first statement.
 const bson_t *statement_of(struct arena *a, const bson_t *doc) {
-  bson_t *statement = arena_bson(a);
-  bson_copy_to_excluding_noinit(doc, statement, "cause", NULL);
-  return statement;
+  return DOC_WITHOUT(a, doc, "cause");
 }
 
 const char *request_text(const struct report *r, const bson_t *doc) {

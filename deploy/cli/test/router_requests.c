@@ -28,10 +28,7 @@ const bson_t *router_command_for(struct arena *a, const bson_t *request) {
 }
 
 const bson_t *router_result(struct arena *a, const bson_t *reply) {
-  bson_t *result = arena_bson(a);
-  bson_copy_to_excluding_noinit(reply, result, "ok", "operationTime", "$clusterTime", "$configTime", "$topologyTime",
-                                NULL);
-  return result;
+  return DOC_WITHOUT(a, reply, "ok", "operationTime", "$clusterTime", "$configTime", "$topologyTime");
 }
 
 static bool call_plain_set(struct operation *op, struct set *set, const bson_t *body, const bson_t **result,
@@ -68,8 +65,7 @@ bool router_call(struct operation *op, struct fleet *f, const bson_t *body, cons
 }
 
 static bool stop_chaos(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "shardletConfigure", BCON_INT32(1), "chaos", "[", "]");
+  bson_t *command = ARENA_BCON(op->arena, "shardletConfigure", BCON_INT32(1), "chaos", "[", "]");
   return call_any(op, f, command, in_force, err);
 }
 

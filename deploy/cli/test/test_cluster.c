@@ -84,8 +84,7 @@ int test_cluster_start(struct test_cluster *c) {
 const bson_t *test_cluster_status(const struct test_cluster *c) {
   struct error ignored;
   const bson_t *status;
-  bson_t *request = arena_bson(c->arena);
-  BSON_APPEND_UTF8(request, "do", "status");
+  bson_t *request = doc_of_str(c->arena, "do", "status");
   return launcher_request(c->arena, c->data, request, &status, &ignored) ? status : arena_bson(c->arena);
 }
 
@@ -109,8 +108,7 @@ static bool has_fault(const bson_t *member) {
 static void send_repair(const struct test_cluster *c, const char *command, const char *target) {
   struct error ignored;
   const bson_t *reply;
-  bson_t *request = arena_bson(c->arena);
-  BCON_APPEND(request, "do", BCON_UTF8(command), "duration", BCON_INT64(0), "wait", BCON_BOOL(false));
+  bson_t *request = ARENA_BCON(c->arena, "do", BCON_UTF8(command), "duration", BCON_INT64(0), "wait", BCON_BOOL(false));
   if (target) BSON_APPEND_UTF8(request, "what", target);
   (void)launcher_request(c->arena, c->data, request, &reply, &ignored);
 }
@@ -142,8 +140,7 @@ void test_cluster_repair(const struct test_cluster *c, const bson_t *status) {
 }
 
 const bson_t *test_cluster_report(const struct test_cluster *c, struct error *err) {
-  bson_t *request = arena_bson(c->arena);
-  BCON_APPEND(request, "do", "report", "final", BCON_BOOL(true));
+  bson_t *request = ARENA_BCON(c->arena, "do", "report", "final", BCON_BOOL(true));
   return request_through_launcher(c->arena, c->data, request, err);
 }
 

@@ -225,8 +225,7 @@ static bool select_missed_crash(struct test_run *t, const bson_t *report) {
   if (total <= 0) return false;
   int64_t position = (int64_t)(((uint64_t)doc_i64(chaos, "seed", 0) - 1) % (uint64_t)total) + 1;
   bool in_tests = position > of_application;
-  bson_t *configure = arena_bson(t->arena);
-  bson_concat(configure, t->cluster.configure);
+  bson_t *configure = doc_clone(t->arena, t->cluster.configure);
   BSON_APPEND_INT64(configure, "crashAt", in_tests ? position - of_application : position);
   BSON_APPEND_BOOL(configure, "crashInTests", in_tests);
   t->cluster.configure = configure;

@@ -258,8 +258,7 @@ bool configure_command_injects(struct arena *a, const bson_t *command, const cha
 
 const bson_t *configure_command_with(struct arena *a, const bson_t *command, const struct baseline *baseline,
                                      enum survey survey) {
-  bson_t *body = arena_bson(a);
-  bson_copy_to_excluding_noinit(command, body, "spares", "survey", NULL);
+  bson_t *body = DOC_WITHOUT(a, command, "spares", "survey");
   BSON_APPEND_ARRAY(body, "spares", baseline ? baseline_spares(baseline) : arena_bson(a));
   BSON_APPEND_INT32(body, "survey", (int32_t)survey);
   return body;
@@ -280,8 +279,7 @@ bool configure_command_read(struct command_line *line, const struct baseline *ba
     append_globs(a, &test_files, s->text);
   if (!wants_configuration(line)) return true;
   command_line_default(line, "seed", faults[0] ? arena_printf(a, "%d", (int)(random_u64() % RANDOM_SEEDS) + 1) : "1");
-  bson_t *body = arena_bson(a);
-  BSON_APPEND_INT32(body, "shardletConfigure", 1);
+  bson_t *body = doc_of_int32(a, "shardletConfigure", 1);
   BSON_APPEND_BOOL(body, "shardAll", options_has(o, "shardAll"));
   append_rules(body, &line->rules);
   BSON_APPEND_BOOL(body, "record", options_imply_recording(line));

@@ -88,8 +88,7 @@ static bool run_on_members(struct request *r, fault_request *run, const bson_t *
 }
 
 static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
-  bson_t *fields = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(r->body, fields, r->name, NULL);
+  bson_t *fields = DOC_WITHOUT(r->op->arena, r->body, r->name);
   if (r->coll) BSON_APPEND_UTF8(fields, "what", r->coll);
   const bson_t *request = fault_options_read(r->op->arena, "hold", fields, err);
   return request && run_on_members(r, request_hold, request, reply, err);

@@ -120,9 +120,8 @@ static bool call_member(struct operation *op, struct router *rt, const char *hos
 
 bool inject_failover(struct operation *op, struct router *rt, struct replica_set *set, struct error *err) {
   const char *host;
-  bson_t *step_down = arena_bson(op->arena);
-  BSON_APPEND_INT32(step_down, "replSetStepDown", STEP_DOWN_SECS);
-  BSON_APPEND_INT32(step_down, "secondaryCatchUpPeriodSecs", STEP_DOWN_SECS);
+  bson_t *step_down = ARENA_BCON(op->arena, "replSetStepDown", BCON_INT32(STEP_DOWN_SECS), "secondaryCatchUpPeriodSecs",
+                                 BCON_INT32(STEP_DOWN_SECS));
   if (!find_dispensable_primary(op, set, &host, err) || !call_member(op, rt, host, step_down, err)) return false;
   struct error news;
   error_set(&news, ERR_NotWritablePrimary, "the primary has stepped down");
@@ -133,7 +132,6 @@ bool inject_failover(struct operation *op, struct router *rt, struct replica_set
 
 bool inject_pause(struct operation *op, struct router *rt, struct replica_set *set, struct error *err) {
   const char *host;
-  bson_t *stall = arena_bson(op->arena);
-  BSON_APPEND_INT32(stall, "_shardletStall", PAUSE_MS);
+  bson_t *stall = doc_of_int32(op->arena, "_shardletStall", PAUSE_MS);
   return find_dispensable_primary(op, set, &host, err) && call_member(op, rt, host, stall, err);
 }

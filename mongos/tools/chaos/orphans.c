@@ -64,9 +64,9 @@ static bson_t *filter_of(struct arena *a, const bson_t *task) {
 
 static bool change_task(struct operation *op, struct replica_set *set, const bson_t *task, const bson_t *fields,
                         struct error *err) {
-  bson_t *update = arena_bson(op->arena);
-  BCON_APPEND(update, "update", "rangeDeletions", "updates", "[", "{", "q", BCON_DOCUMENT(filter_of(op->arena, task)),
-              "u", "{", "$set", BCON_DOCUMENT((bson_t *)fields), "}", "}", "]");
+  bson_t *update = ARENA_BCON(op->arena, "update", "rangeDeletions", "updates", "[", "{", "q",
+                              BCON_DOCUMENT(filter_of(op->arena, task)), "u", "{", "$set",
+                              BCON_DOCUMENT((bson_t *)fields), "}", "}", "]");
   return replica_set_call_primary(op, set, "config", update, CALL_MS, true, NULL, err);
 }
 

@@ -89,8 +89,7 @@ static bool select_untracked(struct operation *op, struct listing *l, struct err
   struct database_type db;
   struct shard_key key;
   bool exists;
-  bson_t *pattern = arena_bson(l->arena);
-  BSON_APPEND_INT32(pattern, "_id", 1);
+  bson_t *pattern = doc_of_int32(l->arena, "_id", 1);
   if (!catalog_load_database(op, l->cluster->rt->config, namespace_database(l->arena, l->request->ns), &db, &exists,
                              err))
     return listing_catalog_failed(err);
@@ -277,8 +276,7 @@ static void append_shards(const struct listing *l, bson_t *out) {
 
 static const bson_t *next_position(const struct listing *l) {
   if (!l->rest) return NULL;
-  bson_t *next = arena_bson(l->arena);
-  BCON_APPEND(next, "ns", BCON_UTF8(l->request->ns), "min", BCON_DOCUMENT(l->rest));
+  bson_t *next = ARENA_BCON(l->arena, "ns", BCON_UTF8(l->request->ns), "min", BCON_DOCUMENT(l->rest));
   doc_append_uuid(next, "uuid", l->routing->collection.uuid);
   return next;
 }

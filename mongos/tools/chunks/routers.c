@@ -80,8 +80,7 @@ void routers_append(struct operation *op, const struct daemon_list *routers, con
   struct bson_array rows = BSON_ARRAY_BEGIN(out, "routers");
   for (size_t i = 0; i < routers->n; i++) {
     const struct verdict *v = &c.verdicts[i];
-    bson_t *row = arena_bson(op->arena);
-    BCON_APPEND(row, "name", BCON_UTF8(routers->items[i]->name), "table", BCON_UTF8(v->state));
+    bson_t *row = ARENA_BCON(op->arena, "name", BCON_UTF8(routers->items[i]->name), "table", BCON_UTF8(v->state));
     if (v->has_version)
       BSON_APPEND_UTF8(row, "version", arena_printf(op->arena, "%u|%u", v->version.major, v->version.minor));
     bson_array_add(&rows, row);

@@ -50,9 +50,8 @@ static void select_shapes(struct arena *a, const struct collection_record *c, st
 static void append_shapes(struct arena *a, const struct shape_list *l, const char *field, bson_t *out) {
   struct bson_array list = {.bson = arena_bson(a)};
   for (size_t i = 0; i < l->n && i < MAX_LISTED_SHAPES; i++) {
-    bson_t *doc = arena_bson(a);
-    BCON_APPEND(doc, "method", BCON_UTF8(method_name(l->all[i]->method)), "shape",
-                BCON_DOCUMENT((bson_t *)l->all[i]->shape));
+    bson_t *doc = ARENA_BCON(a, "method", BCON_UTF8(method_name(l->all[i]->method)), "shape",
+                             BCON_DOCUMENT((bson_t *)l->all[i]->shape));
     tally_append(&l->all[i]->application, doc);
     bson_array_add(&list, doc);
   }
@@ -106,11 +105,10 @@ static const bson_t *describe_suggestion(const struct advisor *x, const struct f
                                          bool is_best) {
   struct arena *a = x->r->op->arena;
   const int64_t *reach = s->coverage.operations;
-  bson_t *doc = arena_bson(a);
-  BCON_APPEND(doc, "key", BCON_DOCUMENT((bson_t *)s->key.pattern), "targetedShare",
-              BCON_DOUBLE(share(reach[REACH_ONE_KEY], reach_sum(reach))), "severalKeysShare",
-              BCON_DOUBLE(share(reach[REACH_SEVERAL_KEYS], reach_sum(reach))), "warnings",
-              BCON_ARRAY((bson_t *)warnings_about(a, f->c, s)), "supported", BCON_BOOL(s->doubt == NULL));
+  bson_t *doc = ARENA_BCON(a, "key", BCON_DOCUMENT((bson_t *)s->key.pattern), "targetedShare",
+                           BCON_DOUBLE(share(reach[REACH_ONE_KEY], reach_sum(reach))), "severalKeysShare",
+                           BCON_DOUBLE(share(reach[REACH_SEVERAL_KEYS], reach_sum(reach))), "warnings",
+                           BCON_ARRAY((bson_t *)warnings_about(a, f->c, s)), "supported", BCON_BOOL(s->doubt == NULL));
   if (s->doubt != NULL) BSON_APPEND_UTF8(doc, "doubt", s->doubt);
   doc_append_num(doc, "sharedBy", s->shared_by);
   // An unsharded collection has only the one finding that explains why it is unsharded.

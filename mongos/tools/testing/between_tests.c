@@ -29,8 +29,7 @@ static const struct shard_call *call_primaries(struct request *r, const struct s
   struct arena *a = r->op->arena;
   struct target *targets = arena_alloc(a, n * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
-  bson_t *body = arena_bson(a);
-  BSON_APPEND_INT32(body, command, 1);
+  bson_t *body = doc_of_int32(a, command, 1);
   struct shard_call *calls = shard_calls_new(a, targets, n, body);
   if (n > 0) shard_calls_run(r, r->op, calls, n, CALL_DDL);
   return calls;

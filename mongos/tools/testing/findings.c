@@ -148,8 +148,7 @@ struct finding describe_unique_conflict(struct arena *a, const char *ns, const b
 }
 
 struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bson_t *key) {
-  bson_t *shape = arena_bson(a);
-  BSON_APPEND_UTF8(shape, "_id", "?");
+  bson_t *shape = doc_of_str(a, "_id", "?");
   return (struct finding){
       .kind = FINDING_DUPLICATE_ID,
       .ns = ns,

@@ -64,8 +64,7 @@ bool key_index_drop(struct request *r, const char *ns, const char *name) {
 bool key_index_make_room(struct request *r, const bson_t *key, struct error *err) {
   struct arena *a = r->op->arena;
   if (!has_index(a, collection_indexes(r->op, router_of(r), r->ns), key, true)) return true;
-  bson_t *longer = arena_bson(a);
-  bson_concat(longer, key);
+  bson_t *longer = doc_clone(a, key);
   BSON_APPEND_INT32(longer, "_shardlet", 1);
   if (!key_index_create(r, r->ns, longer, SUBSTITUTE, err)) return false;
   (void)key_index_drop(r, r->ns, default_index_name(a, key));

@@ -195,8 +195,7 @@ void order_admit(struct request *r) {
   if (q.sort == NULL && has_natural_order(&q)) return;
   bool array_id = q.sort != NULL && id_may_be_array(&q);
   if (array_id && is_find) return;
-  bson_t *body = arena_bson(a);
-  bson_copy_to_excluding_noinit(r->body, body, is_find ? "sort" : "pipeline", NULL);
+  bson_t *body = DOC_WITHOUT(a, r->body, is_find ? "sort" : "pipeline");
   if (is_find)
     BSON_APPEND_DOCUMENT(body, "sort", extended_sort(&q, "_id"));
   else

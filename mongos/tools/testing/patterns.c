@@ -46,7 +46,5 @@ const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns,
   }
   if (!t->tracker->settings.shard_all) return NULL;
   *is_default = true;
-  bson_t *key = arena_bson(a);
-  BSON_APPEND_UTF8(key, is_gridfs(ns, ".chunks") ? "files_id" : "_id", "hashed");
-  return key;
+  return doc_of_str(a, is_gridfs(ns, ".chunks") ? "files_id" : "_id", "hashed");
 }

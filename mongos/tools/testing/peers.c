@@ -41,9 +41,8 @@ static void call_router(struct operation *op, size_t i, void *ctx) {
 bool other_routers_call(struct operation *op, struct router *rt, const bson_t *body, struct peer_reply **replies,
                         size_t *n, struct error *err) {
   const bson_t **rows;
-  bson_t *filter = arena_bson(op->arena);
-  BCON_APPEND(filter, "_id", "{", "$ne", BCON_UTF8(rt->host_port), "}", "ping", "{", "$gt",
-              BCON_DATE_TIME(clock_wall_ms() - ALIVE_MS), "}");
+  bson_t *filter = ARENA_BCON(op->arena, "_id", "{", "$ne", BCON_UTF8(rt->host_port), "}", "ping", "{", "$gt",
+                              BCON_DATE_TIME(clock_wall_ms() - ALIVE_MS), "}");
   if (!catalog_find(op, rt->config, "mongos", filter, NULL, MAX_ROUTERS, &rows, n, err)) return false;
   *replies = arena_zalloc(op->arena, *n * sizeof **replies);
   for (size_t i = 0; i < *n; i++) (*replies)[i].name = doc_str(rows[i], "_id", "");

@@ -83,8 +83,7 @@ static bool count_reach(void *ctx, const void *key, size_t len, void *value) {
 struct coverage coverage_of(struct arena *a, const struct collection_record *c, const struct shard_key *key) {
   struct counting x = {.key = key};
   struct error ignored;
-  bson_t *pattern = arena_bson(a);
-  BSON_APPEND_UTF8(pattern, key != NULL ? key->paths[0] : "_id", "hashed");
+  bson_t *pattern = doc_of_str(a, key != NULL ? key->paths[0] : "_id", "hashed");
   if (key == NULL) x.key = &x.prefix;
   if (shard_key_parse(a, pattern, &x.prefix, &ignored)) map_each(c->shapes, count_reach, &x);
   return x.coverage;

@@ -38,8 +38,7 @@ static void save_records(const struct tracker *tracker) {
   if (is_empty || getenv(STAND_IN_VARIABLE) != NULL) return;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct error err;
-  bson_t *fields = arena_bson(a);
-  BSON_APPEND_BOOL(fields, "ownCluster", true);
+  bson_t *fields = ARENA_BCON(a, "ownCluster", BCON_BOOL(true));
   if (!saved_records_write(a, tracker->records, fields, &err))
     log_warn("SHARDING", "Failed to save the records", "error:e", &err);
 }

@@ -55,10 +55,9 @@ static bool move_home(struct request *r, const struct placement *p, struct stray
 static bool make_unsplittable(struct request *r, const struct placement *p, const char *home, struct error *err) {
   struct arena *a = r->op->arena;
   const struct shard_key *key = placement_key(p);
-  bson_t *body = arena_bson(a);
-  BCON_APPEND(body, "mergeChunks", BCON_UTF8(p->ns), "bounds", "[", BCON_DOCUMENT(shard_key_global_min(key, a)),
-              BCON_DOCUMENT(shard_key_global_max(key, a)), "]", "epoch", BCON_OID(&p->routing->collection.epoch),
-              "unsplittable", BCON_BOOL(true));
+  bson_t *body = ARENA_BCON(a, "mergeChunks", BCON_UTF8(p->ns), "bounds", "[",
+                            BCON_DOCUMENT(shard_key_global_min(key, a)), BCON_DOCUMENT(shard_key_global_max(key, a)),
+                            "]", "epoch", BCON_OID(&p->routing->collection.epoch), "unsplittable", BCON_BOOL(true));
   doc_append_ts(body, "timestamp", p->routing->collection.timestamp);
   struct replica_set *set = shard_registry_get(r->op, router_of(r)->shards, home, err);
   bool ok = set != NULL && replica_set_call_primary(r->op, set, "admin", body, MERGE_TIMEOUT_MS, true, NULL, err);

@@ -77,9 +77,7 @@ const char *spec_path(const bson_value_t *expression) {
 }
 
 bson_t *spec_document(struct arena *a, const char *name, bson_value_t value) {
-  bson_t *doc = arena_bson(a);
-  doc_append_value(doc, name, &value);
-  return doc;
+  return doc_of_value(a, name, &value);
 }
 
 const bson_t *spec_join(struct arena *a, const char *name, const struct bson_array *list) {

@@ -87,9 +87,7 @@ static struct pipeline *prepare(const struct lookup_prefix *c, struct arena *a, 
 }
 
 static const bson_t *specification(struct arena *a, const char *name, bson_value_t spec) {
-  bson_t *stage = arena_bson(a);
-  doc_append_value(stage, name, &spec);
-  return stage;
+  return doc_of_value(a, name, &spec);
 }
 
 // A stage is constant if it is repeatable, and if the parser accepts it without the variables of the $lookup.
@@ -134,10 +132,9 @@ static bool may_end_early(const struct pipeline *p, size_t from) {
 
 // Returns a stage that replaces a document by a marker if it cannot fit into a reply. The read would fail otherwise.
 static const bson_t *size_guard(struct arena *a) {
-  bson_t *stage = arena_bson(a);
-  BCON_APPEND(stage, "$replaceWith", "{", "$cond", "[", "{", "$gt", "[", "{", "$bsonSize", "$$ROOT", "}",
-              BCON_INT32(DOC_MAX_BYTES), "]", "}", "{", OVERSIZED_FIELD, BCON_BOOL(true), "}", "$$ROOT", "]", "}");
-  return stage;
+  return ARENA_BCON(a, "$replaceWith", "{", "$cond", "[", "{", "$gt", "[", "{", "$bsonSize", "$$ROOT", "}",
+                    BCON_INT32(DOC_MAX_BYTES), "]", "}", "{", OVERSIZED_FIELD, BCON_BOOL(true), "}", "$$ROOT", "]",
+                    "}");
 }
 
 enum read_outcome {

@@ -135,8 +135,7 @@ static bool next_part(struct stage *s, const bson_t **doc, struct error *err) {
     if (!pipeline_next(f->reading->pipeline, doc, err)) return false;
     if (!*doc) continue;
     arena_reset(s->scratch);
-    bson_t *tagged = arena_bson(s->scratch);
-    BSON_APPEND_DOCUMENT(tagged, f->reading->number, *doc);
+    bson_t *tagged = doc_of_doc(s->scratch, f->reading->number, *doc);
     *doc = tagged;
     break;
   }

@@ -392,8 +392,7 @@ static bool next_group(struct stage *s, const bson_t **doc, struct error *err) {
 // --- splitting ---
 
 const bson_t *stage_group_partial(struct arena *a, const struct stage *s) {
-  bson_t *spec = arena_bson(a);
-  bson_concat(spec, arena_bson_view(a, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len));
+  bson_t *spec = doc_clone(a, arena_bson_view(a, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len));
   bson_append_bool(spec, "$willBeMerged", -1, true);
   return spec;
 }

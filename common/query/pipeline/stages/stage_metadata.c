@@ -15,8 +15,7 @@ static bool parse_carry(struct stage_parser *p, struct stage *s, bool *added) {
 static bool next_carry(struct stage *s, const bson_t **doc, struct error *err) {
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;
-  bson_t *out = arena_bson(s->scratch);
-  bson_concat(out, *doc);
+  bson_t *out = doc_clone(s->scratch, *doc);
   metadata_write(pipeline_metadata(s->pipeline), out);
   *doc = out;
   return true;

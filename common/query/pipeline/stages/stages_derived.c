@@ -50,8 +50,7 @@ static bool parse_sort_by_count(struct stage_parser *p, struct stage *s, bool *a
     return error_set(p->err, value_is_string(&s->spec) ? 40148 : 40149,
                      "the sortByCount field must be defined as a $-prefixed path or an expression inside an object");
   }
-  bson_t *sort = arena_bson(p->arena);
-  bson_append_int32(sort, "count", -1, -1);
+  bson_t *sort = doc_of_int32(p->arena, "count", -1);
   bson_value_t spec = value_doc(sort);
   return add_group_counting(p, &s->spec, "count") && pipeline_add_stage(p, "$sort", &spec);
 }

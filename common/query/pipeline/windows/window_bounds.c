@@ -182,8 +182,7 @@ static bool check_key(const struct window_bounds *b, const bson_value_t *v, stru
 static bool edge_at(const struct window_bound *b, const bson_value_t *key, struct arena *scratch, bson_value_t *out,
                     struct error *err) {
   arena_reset(scratch);
-  bson_t *doc = arena_bson(scratch);
-  doc_append_value(doc, "v", key);
+  bson_t *doc = doc_of_value(scratch, "v", key);
   return expression_eval(b->edge, scratch, doc, out, err); // a number or a date points nowhere
 }
 

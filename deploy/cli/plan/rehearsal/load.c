@@ -90,8 +90,7 @@ static bool create_index(struct session *s, const struct target *t, const bson_t
   struct arena *a = s->op->arena;
   const char *name = doc_str(dumped, "name", "");
   if (!strcmp(name, "_id_") || doc_bool(dumped, "clustered", false)) return true;
-  bson_t *index = arena_bson(a);
-  bson_copy_to_excluding_noinit(dumped, index, "v", "ns", "background", "safe", "dropDups", "storageEngine", NULL);
+  bson_t *index = DOC_WITHOUT(a, dumped, "v", "ns", "background", "safe", "dropDups", "storageEngine");
   // A dump omits the simple collation, but a new index would inherit the collection's default.
   if (!doc_has(index, "collation")) BCON_APPEND(index, "collation", "{", "locale", "simple", "}");
   const bson_t *command =

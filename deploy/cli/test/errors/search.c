@@ -85,9 +85,8 @@ static void take_accepted(struct error_search *s, const bson_t *entry) {
   struct arena *a = s->arena;
   const char *spare = doc_str(entry, "spare", "");
   if (map_puts(s->spares, spare, s)) return;
-  bson_t *doc = arena_bson(a);
-  BCON_APPEND(doc, "cause", "spared", "ns", BCON_UTF8(doc_str(entry, "ns", "")), "method",
-              BCON_UTF8(doc_str(entry, "method", "")), "spares", "[", BCON_UTF8(spare), "]");
+  bson_t *doc = ARENA_BCON(a, "cause", "spared", "ns", BCON_UTF8(doc_str(entry, "ns", "")), "method",
+                           BCON_UTF8(doc_str(entry, "method", "")), "spares", "[", BCON_UTF8(spare), "]");
   struct bson_array sites = BSON_ARRAY_BEGIN(doc, "sites");
   if (doc_i64(part_at(a, entry, "frames.0"), "line", 0)) bson_array_add(&sites, part_at(a, entry, "frames.0"));
   bson_array_end(doc, &sites);

@@ -64,8 +64,7 @@ bool outage_check_options(const struct command_line *line, struct error *err) {
 static void name_later_clients(const struct command_line *line, const struct test_cluster *cluster) {
   struct test_cluster renamed = *cluster;
   const char *uri = doc_str(cluster->description, "uri", "");
-  bson_t *description = arena_bson(line->arena);
-  bson_copy_to_excluding_noinit(cluster->description, description, "uri", NULL);
+  bson_t *description = DOC_WITHOUT(line->arena, cluster->description, "uri");
   const char *named = arena_printf(line->arena, "%s%cappName=shardlet", uri, strchr(uri, '?') ? '&' : '?');
   BSON_APPEND_UTF8(description, "uri", named);
   renamed.description = description;

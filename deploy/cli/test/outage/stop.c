@@ -15,8 +15,8 @@ static bool kill_listed(const struct test_cluster *c, const bson_t *status, bool
     bool is_router = !strcmp(doc_str(*daemon, "set", ""), "mongos");
     if (is_router != routers || !doc_i64(*daemon, "pid", 0)) continue;
     const bson_t *reply;
-    bson_t *request = arena_bson(c->arena);
-    BCON_APPEND(request, "do", "kill", "what", BCON_UTF8(doc_str(*daemon, "host", "")), "wait", BCON_BOOL(false));
+    bson_t *request =
+        ARENA_BCON(c->arena, "do", "kill", "what", BCON_UTF8(doc_str(*daemon, "host", "")), "wait", BCON_BOOL(false));
     if (!launcher_request(c->arena, c->data, request, &reply, err)) return false;
   }
   return true;
@@ -26,16 +26,14 @@ static bool kill_listed(const struct test_cluster *c, const bson_t *status, bool
 // keep the locks of the interrupted transactions beyond the stop.
 bool stop_kill_daemons(const struct test_cluster *c, struct error *err) {
   const bson_t *status;
-  bson_t *request = arena_bson(c->arena);
-  BSON_APPEND_UTF8(request, "do", "status");
+  bson_t *request = doc_of_str(c->arena, "do", "status");
   return launcher_request(c->arena, c->data, request, &status, err) && kill_listed(c, status, true, err) &&
          kill_listed(c, status, false, err);
 }
 
 bool stop_revive_daemons(const struct test_cluster *c, struct error *err) {
   const bson_t *reply;
-  bson_t *request = arena_bson(c->arena);
-  BCON_APPEND(request, "do", "revive", "wait", BCON_BOOL(true));
+  bson_t *request = ARENA_BCON(c->arena, "do", "revive", "wait", BCON_BOOL(true));
   return launcher_request(c->arena, c->data, request, &reply, err) != NULL;
 }
 

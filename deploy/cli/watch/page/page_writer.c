@@ -69,9 +69,7 @@ static const bson_t *insert_command(struct arena *a, int64_t id, const uint8_t s
   bson_t *body = arena_bson(a), lsid;
   BCON_APPEND(body, "insert", COLLECTION, "documents", "[", "{", "_id", BCON_INT64(id), "}", "]", "writeConcern", "{",
               "w", "majority", "}", "txnNumber", BCON_INT64(txn));
-  BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", session);
-  bson_append_document_end(body, &lsid);
+  BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   return body;
 }
 

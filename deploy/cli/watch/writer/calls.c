@@ -59,7 +59,6 @@ void writer_report_error(struct arena *a, const struct watch_writer *w, const st
   if (!w->out || w->stopping || err->code == *previous || error_is_retriable(err->code)) return;
   if (err->code == ERR_FailedToSatisfyReadPreference && observer_fault_text(a, w->feed->evidence)) return;
   *previous = err->code;
-  bson_t *fields = arena_bson(a);
-  BSON_APPEND_INT32(fields, "code", err->code);
+  bson_t *fields = doc_of_int32(a, "code", err->code);
   output_event(w->out, "error", fields, "A write failed and is retried. %s", error_text(err, a));
 }

@@ -12,9 +12,8 @@
 enum { INTERVAL_MS = 5, BACKLOG = 12 };
 
 static const bson_t *insert_command(struct arena *a, const struct insert *x) {
-  bson_t *body = arena_bson(a);
-  BCON_APPEND(body, "insert", BCON_UTF8(x->writer->collection), "documents", "[", "{", "_id", BCON_INT64(x->number),
-              "}", "]");
+  bson_t *body = ARENA_BCON(a, "insert", BCON_UTF8(x->writer->collection), "documents", "[", "{", "_id",
+                            BCON_INT64(x->number), "}", "]");
   BCON_APPEND(body, "lsid", "{", "id", BCON_BIN(BSON_SUBTYPE_UUID, x->session, sizeof x->session), "}", "txnNumber",
               BCON_INT64(x->txn_number));
   if (x->writer->concern == WRITER_W1)

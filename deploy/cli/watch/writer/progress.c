@@ -158,9 +158,9 @@ void watch_writer_report(struct watch_writer *w, struct arena *a) {
   uint64_t state = fnv1a_64(FNV1A_64_BASIS, line, strlen(line));
   if (state != g->printed_state || was_slow || now - g->printed_ms >= STEADY_LINE_MS) {
     int64_t rate = (g->period_count * 1000 + period_ms / 2) / period_ms;
-    bson_t *fields = arena_bson(a);
-    BCON_APPEND(fields, "perSecond", BCON_INT64(rate), "longestWaitMs",
-                BCON_INT64(BSON_MAX(g->longest_ms, x.longest_ms)), "acknowledged", BCON_INT64(w->result.acknowledged));
+    bson_t *fields =
+        ARENA_BCON(a, "perSecond", BCON_INT64(rate), "longestWaitMs", BCON_INT64(BSON_MAX(g->longest_ms, x.longest_ms)),
+                   "acknowledged", BCON_INT64(w->result.acknowledged));
     if (x.causes.n) BSON_APPEND_ARRAY(fields, "waitingFor", x.causes.bson);
     output_event(w->out, "writes", fields, "%lld/s, %s", (long long)rate,
                  wait_text(a, w, &x, waits, duration_text(a, waits ? x.longest_ms : g->longest_ms)));

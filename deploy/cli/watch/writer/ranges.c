@@ -45,9 +45,8 @@ static const bson_t *find_drop_in_oplog(struct operation *op, struct watch_write
 }
 
 static const bson_t *find_drop_in_changelog(struct operation *op, struct watch_writer *w) {
-  bson_t *filter = arena_bson(op->arena);
-  BCON_APPEND(filter, "ns", "{", "$in", "[", BCON_UTF8(w->database), BCON_UTF8(w->ns), "]", "}", "what",
-              BCON_REGEX("^drop(Database|Collection)", ""));
+  bson_t *filter = ARENA_BCON(op->arena, "ns", "{", "$in", "[", BCON_UTF8(w->database), BCON_UTF8(w->ns), "]", "}",
+                              "what", BCON_REGEX("^drop(Database|Collection)", ""));
   return writer_find(op, w, "changelog", filter);
 }
 

@@ -183,8 +183,8 @@ static void summarize(struct arena *a, const struct verification *v) {
   int64_t n = r->acknowledged, checked = n - r->unverified - r->dropped;
   bool verified = n && checked == n;
   const char *loss = loss_text(a, v);
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "ns", BCON_UTF8(w->ns), "acknowledged", BCON_INT64(n), "verified", BCON_BOOL(verified));
+  bson_t *fields =
+      ARENA_BCON(a, "ns", BCON_UTF8(w->ns), "acknowledged", BCON_INT64(n), "verified", BCON_BOOL(verified));
   if (verified || r->lost) BSON_APPEND_INT64(fields, "lost", r->lost);
   if (w->concern == WRITER_W1) BSON_APPEND_INT64(fields, "rolledBack", r->rolled_back);
   buf_printf(&text, "%s %s acknowledged", text_count(a, n, "write"), verb(n, "was", "were"));
