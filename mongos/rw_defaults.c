@@ -89,18 +89,17 @@ void router_rw_defaults_append(const struct request *r, enum call_kind kind, bso
 
 void router_rw_defaults_append_status(const struct router *rt, bson_t *reply) {
   const bson_t *read = rt->defaults.read, *write = rt->defaults.write;
-  bson_t section, concern;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "defaultRWConcern", &section);
-  BCON_APPEND(&section, "defaultReadConcern", "{", "level", read ? doc_str(read, "level", "") : "local", "}");
-  BSON_APPEND_DOCUMENT_BEGIN(&section, "defaultWriteConcern", &concern);
+  bson_t *section = DOC_BEGIN(reply, "defaultRWConcern");
+  BCON_APPEND(section, "defaultReadConcern", "{", "level", read ? doc_str(read, "level", "") : "local", "}");
+  bson_t *concern = DOC_BEGIN(section, "defaultWriteConcern");
   if (write)
-    bson_copy_to_excluding_noinit(write, &concern, "provenance", NULL);
+    bson_copy_to_excluding_noinit(write, concern, "provenance", NULL);
   else
-    BCON_APPEND(&concern, "w", "majority", "wtimeout", BCON_INT32(0));
-  bson_append_document_end(&section, &concern);
-  BSON_APPEND_UTF8(&section, "defaultWriteConcernSource", write ? "global" : "implicit");
-  BSON_APPEND_UTF8(&section, "defaultReadConcernSource", read ? "global" : "implicit");
-  bson_append_document_end(reply, &section);
+    BCON_APPEND(concern, "w", "majority", "wtimeout", BCON_INT32(0));
+  bson_append_document_end(section, concern);
+  BSON_APPEND_UTF8(section, "defaultWriteConcernSource", write ? "global" : "implicit");
+  BSON_APPEND_UTF8(section, "defaultReadConcernSource", read ? "global" : "implicit");
+  bson_append_document_end(reply, section);
 }
 
 // --- commands: the config servers carry them out ---

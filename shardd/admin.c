@@ -50,24 +50,24 @@ static bool append_own_chunk(void *ctx, const struct chunk *c) {
 }
 
 static void append_metadata(struct operation *op, const struct shard *sh, const struct ns_metadata *n, bson_t *reply) {
-  bson_t out, chunks;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "metadata", &out);
+  bson_t chunks;
+  bson_t *out = DOC_BEGIN(reply, "metadata");
   const struct routing *r = n ? n->routing : NULL;
   if (r && r->tracked) {
     struct chunk_version v = chunk_map_version(r->chunks);
-    doc_append_ts(&out, "collVersion", chunk_version_lastmod(&v));
-    BSON_APPEND_OID(&out, "collVersionEpoch", &v.epoch);
-    doc_append_ts(&out, "collVersionTimestamp", v.timestamp);
-    doc_append_ts(&out, "shardVersion", chunk_version_lastmod(&n->version));
-    BSON_APPEND_OID(&out, "shardVersionEpoch", &n->version.epoch);
-    doc_append_ts(&out, "shardVersionTimestamp", n->version.timestamp);
-    BSON_APPEND_DOCUMENT(&out, "keyPattern", r->collection.key);
-    BSON_APPEND_ARRAY_BEGIN(&out, "chunks", &chunks);
+    doc_append_ts(out, "collVersion", chunk_version_lastmod(&v));
+    BSON_APPEND_OID(out, "collVersionEpoch", &v.epoch);
+    doc_append_ts(out, "collVersionTimestamp", v.timestamp);
+    doc_append_ts(out, "shardVersion", chunk_version_lastmod(&n->version));
+    BSON_APPEND_OID(out, "shardVersionEpoch", &n->version.epoch);
+    doc_append_ts(out, "shardVersionTimestamp", n->version.timestamp);
+    BSON_APPEND_DOCUMENT(out, "keyPattern", r->collection.key);
+    BSON_APPEND_ARRAY_BEGIN(out, "chunks", &chunks);
     struct own_chunks x = {.a = op->arena, .map = r->chunks, .shard = sh->name, .out = &chunks};
     chunk_map_all(r->chunks, append_own_chunk, &x);
-    bson_append_array_end(&out, &chunks);
+    bson_append_array_end(out, &chunks);
   }
-  bson_append_document_end(reply, &out);
+  bson_append_document_end(reply, out);
 }
 
 static bool get_shard_version(struct request *r, bson_t *reply, struct error *err) {
@@ -86,11 +86,10 @@ static bool get_shard_version(struct request *r, bson_t *reply, struct error *er
 
 static bool append_version(void *ctx, struct ns_metadata *n) {
   if (!n->routing || !n->routing->tracked) return true;
-  bson_t version;
-  BSON_APPEND_DOCUMENT_BEGIN(ctx, n->ns, &version);
-  doc_append_ts(&version, "placementVersion", chunk_version_lastmod(&n->version));
-  doc_append_ts(&version, "timestamp", n->version.timestamp);
-  bson_append_document_end(ctx, &version);
+  bson_t *version = DOC_BEGIN(ctx, n->ns);
+  doc_append_ts(version, "placementVersion", chunk_version_lastmod(&n->version));
+  doc_append_ts(version, "timestamp", n->version.timestamp);
+  bson_append_document_end(ctx, version);
   return true;
 }
 
@@ -98,13 +97,12 @@ static bool sharding_state(struct request *r, bson_t *reply, struct error *err) 
   struct shard *sh = shard_of(r);
   BSON_APPEND_BOOL(reply, "enabled", shard_enabled(sh));
   if (!shard_enabled(sh)) return true;
-  bson_t versions;
   BSON_APPEND_UTF8(reply, "configServer", sh->config_string);
   BSON_APPEND_UTF8(reply, "shardName", sh->name);
   BSON_APPEND_OID(reply, "clusterId", &sh->cluster_id);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "versions", &versions);
-  metadata_each(sh->metadata, append_version, &versions);
-  bson_append_document_end(reply, &versions);
+  bson_t *versions = DOC_BEGIN(reply, "versions");
+  metadata_each(sh->metadata, append_version, versions);
+  bson_append_document_end(reply, versions);
   return true;
 }
 

@@ -145,9 +145,8 @@ static void cache_changed(struct shard *sh, const char *ns, const bson_value_t *
 // dropDatabase from the coordinator document instead.
 static void coordinator_changed(struct shard *sh, const bson_value_t *id) {
   if (id->value_type != BSON_TYPE_DOCUMENT) return;
-  bson_t fields;
-  doc_view(&fields, id->value.v_doc.data, id->value.v_doc.data_len);
-  const char *name = doc_str(&fields, "namespace", NULL);
+  const bson_t *fields = VALUE_DOC(id);
+  const char *name = doc_str(fields, "namespace", NULL);
   if (name && !strchr(name, '.')) metadata_database_change_applied(sh->metadata, name);
 }
 

@@ -71,19 +71,17 @@ static void append_catalog_cache(const struct shard *sh, bson_t *to) {
       {"countFullRefreshesStarted", c->full_refreshes},
       {"countFailedRefreshes", c->failed_refreshes},
   };
-  bson_t child;
-  BSON_APPEND_DOCUMENT_BEGIN(to, "catalogCache", &child);
-  append_counters(&child, list, sizeof list / sizeof *list);
-  bson_append_document_end(to, &child);
+  bson_t *child = DOC_BEGIN(to, "catalogCache");
+  append_counters(child, list, sizeof list / sizeof *list);
+  bson_append_document_end(to, child);
 }
 
 static void append_sharding(const struct shard *sh, bson_t *reply) {
-  bson_t out;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "sharding", &out);
-  BSON_APPEND_UTF8(&out, "configsvrConnectionString", sh->config_string);
-  BSON_APPEND_INT64(&out, "maxChunkSizeInBytes", DEFAULT_CHUNK_BYTES);
-  migrations_status(sh->migrations, &out);
-  bson_append_document_end(reply, &out);
+  bson_t *out = DOC_BEGIN(reply, "sharding");
+  BSON_APPEND_UTF8(out, "configsvrConnectionString", sh->config_string);
+  BSON_APPEND_INT64(out, "maxChunkSizeInBytes", DEFAULT_CHUNK_BYTES);
+  migrations_status(sh->migrations, out);
+  bson_append_document_end(reply, out);
 }
 
 static void append_coordinator(const struct shard *sh, bson_t *reply) {
@@ -94,10 +92,9 @@ static void append_coordinator(const struct shard *sh, bson_t *reply) {
       {"totalAbortedTwoPhaseCommit", c->two_phase_aborted},
       {"totalCommittedTwoPhaseCommit", c->two_phase_committed},
   };
-  bson_t out;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "twoPhaseCommitCoordinator", &out);
-  append_counters(&out, list, sizeof list / sizeof *list);
-  bson_append_document_end(reply, &out);
+  bson_t *out = DOC_BEGIN(reply, "twoPhaseCommitCoordinator");
+  append_counters(out, list, sizeof list / sizeof *list);
+  bson_append_document_end(reply, out);
 }
 
 // Describes the reshardings that this shard coordinates.
@@ -114,26 +111,24 @@ static void append_resharding(const struct shard *sh, bson_t *to) {
     progress[1].value += co->progress.bytes;
     progress[2].value += co->progress.changes;
   }
-  bson_t out, active;
-  BSON_APPEND_DOCUMENT_BEGIN(to, "resharding", &out);
-  append_counters(&out, outcomes, sizeof outcomes / sizeof *outcomes);
-  BSON_APPEND_DOCUMENT_BEGIN(&out, "active", &active);
-  append_counters(&active, progress, sizeof progress / sizeof *progress);
-  bson_append_document_end(&out, &active);
-  bson_append_document_end(to, &out);
+  bson_t *out = DOC_BEGIN(to, "resharding");
+  append_counters(out, outcomes, sizeof outcomes / sizeof *outcomes);
+  bson_t *active = DOC_BEGIN(out, "active");
+  append_counters(active, progress, sizeof progress / sizeof *progress);
+  bson_append_document_end(out, active);
+  bson_append_document_end(to, out);
 }
 
 static void server_status(void *ctx, bson_t *reply) {
   const struct shard *sh = ctx;
-  bson_t out;
   if (shard_enabled(sh)) append_sharding(sh, reply);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "shardingStatistics", &out);
-  append_migration_counters(sh, &out);
-  append_catalog_cache(sh, &out);
-  doc_append_num(&out, "rangeDeleterTasks", (int64_t)range_deleter_count(sh->deleter));
-  append_resharding(sh, &out);
-  BSON_APPEND_BOOL(&out, "configServerInShardCache", false);
-  bson_append_document_end(reply, &out);
+  bson_t *out = DOC_BEGIN(reply, "shardingStatistics");
+  append_migration_counters(sh, out);
+  append_catalog_cache(sh, out);
+  doc_append_num(out, "rangeDeleterTasks", (int64_t)range_deleter_count(sh->deleter));
+  append_resharding(sh, out);
+  BSON_APPEND_BOOL(out, "configServerInShardCache", false);
+  bson_append_document_end(reply, out);
   append_coordinator(sh, reply);
   file_merger_status(sh->file_merger, reply);
 }

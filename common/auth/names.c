@@ -37,10 +37,9 @@ bool names_have(const struct names *s, const char *id) {
 }
 
 static bool parse_one(struct names *s, const bson_iter_t *it, const char *kind, const char *db, struct error *err) {
-  bson_t doc;
-  iter_doc(&doc, it);
-  const char *name = BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, NULL) : doc_str(&doc, kind, "");
-  if (!BSON_ITER_HOLDS_UTF8(it)) db = doc_str(&doc, "db", "");
+  const bson_t *doc = ITER_DOC(it);
+  const char *name = BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, NULL) : doc_str(doc, kind, "");
+  if (!BSON_ITER_HOLDS_UTF8(it)) db = doc_str(doc, "db", "");
   if (!*name || !*db || strchr(db, '.'))
     return error_set(err, ERR_BadValue, "A %s is named by a string, or by {%s: NAME, db: DATABASE}", kind, kind);
   names_add(s, arena_printf(s->arena, "%s.%s", db, name));
@@ -61,13 +60,12 @@ bool names_parse(struct names *s, const bson_t *doc, const char *field, const ch
 }
 
 void names_append_roles(const struct names *s, const struct names *without, bson_t *doc, const char *field) {
-  bson_t one;
   struct bson_array array = BSON_ARRAY_BEGIN(doc, field);
   for (size_t i = 0; i < s->n; i++) {
     if (without && names_have(without, s->ids[i])) continue;
-    bson_array_begin_doc(&array, &one);
-    id_append(s->ids[i], "role", &one);
-    bson_array_end_doc(&array, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&array);
+    id_append(s->ids[i], "role", one);
+    bson_array_end_doc(&array, one);
   }
   bson_array_end(doc, &array);
 }

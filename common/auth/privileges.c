@@ -164,25 +164,23 @@ static bool parse_privilege(struct privileges *p, const bson_t *doc, struct erro
 }
 
 bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *array, struct error *err) {
-  bson_t doc;
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    if (!parse_privilege(p, &doc, err) || (op && !op_yield_if_due(op, err))) return false;
+    const bson_t *doc = ITER_DOC(&it);
+    if (!parse_privilege(p, doc, err) || (op && !op_yield_if_due(op, err))) return false;
   }
   return true;
 }
 
 static void append_privilege(const struct privilege *one, bson_t *doc) {
   const char *dot = strchr(one->resource, '.');
-  bson_t part;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "resource", &part);
+  bson_t *part = DOC_BEGIN(doc, "resource");
   if (dot) {
-    bson_append_utf8(&part, "db", -1, one->resource, (int)(dot - one->resource));
-    BSON_APPEND_UTF8(&part, "collection", dot + 1);
+    bson_append_utf8(part, "db", -1, one->resource, (int)(dot - one->resource));
+    BSON_APPEND_UTF8(part, "collection", dot + 1);
   } else {
-    BSON_APPEND_BOOL(&part, one->resource, true);
+    BSON_APPEND_BOOL(part, one->resource, true);
   }
-  bson_append_document_end(doc, &part);
+  bson_append_document_end(doc, part);
   struct bson_array actions = BSON_ARRAY_BEGIN(doc, "actions");
   for (size_t k = 0; k < ACTIONS; k++)
     if (one->actions[k]) bson_array_add_str(&actions, action_names[k]);
@@ -190,13 +188,12 @@ static void append_privilege(const struct privilege *one, bson_t *doc) {
 }
 
 void privileges_append(struct operation *op, const struct privileges *p, bson_t *doc, const char *field) {
-  bson_t one;
   struct bson_array array = BSON_ARRAY_BEGIN(doc, field);
   for (size_t i = 0; i < p->n; i++) {
     if (!memchr(p->all[i]->actions, true, ACTIONS)) continue; // all were revoked
-    bson_array_begin_doc(&array, &one);
-    append_privilege(p->all[i], &one);
-    bson_array_end_doc(&array, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&array);
+    append_privilege(p->all[i], one);
+    bson_array_end_doc(&array, one);
     if (op) (void)op_yield_if_due(op, NULL);
   }
   bson_array_end(doc, &array);

@@ -73,11 +73,10 @@ static bool field_met(const bson_t *doc, const char *field, const struct sockadd
 
 bool restrictions_met(const bson_t *list, const struct sockaddr_storage *client,
                       const struct sockaddr_storage *server) {
-  bson_t doc;
   if (!restrictions_check(list, NULL)) return false; // somebody wrote it into the collection
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    if (field_met(&doc, "clientSource", client) && field_met(&doc, "serverAddress", server)) return true;
+    const bson_t *doc = ITER_DOC(&it);
+    if (field_met(doc, "clientSource", client) && field_met(doc, "serverAddress", server)) return true;
   }
   return bson_empty(list);
 }

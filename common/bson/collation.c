@@ -211,14 +211,13 @@ static bool parse(struct arena *a, const bson_t *spec, bool stored, const struct
 
 bool collation_of(struct arena *a, const bson_t *holder, const struct collation **out, struct error *err) {
   bson_iter_t it;
-  bson_t spec;
   *out = NULL;
   if (!doc_get(holder, "collation", &it) || BSON_ITER_HOLDS_NULL(&it)) return true;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
     return error_set(err, ERR_TypeMismatch, "BSON field 'collation' is the wrong type, expected type 'object'");
   }
-  iter_doc(&spec, &it);
-  return collation_parse(a, &spec, out, err);
+  const bson_t *spec = ITER_DOC(&it);
+  return collation_parse(a, spec, out, err);
 }
 
 bool collation_parse(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err) {
@@ -376,9 +375,9 @@ static bson_value_t sort_key_of(struct arena *a, const struct collation *c, cons
 // Appends the fields of a document or an array. Nested values are built in place, so that nothing is copied once for
 // each level.
 static void append_collated(struct arena *a, const struct collation *c, const bson_value_t *v, bson_t *to) {
-  bson_t doc, child;
-  doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-  for (bson_iter_t it = doc_iter(&doc); bson_iter_next(&it);) {
+  bson_t child;
+  const bson_t *doc = VALUE_DOC(v);
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
       bson_append_document_begin(to, bson_iter_key(&it), -1, &child);
       append_collated(a, c, bson_iter_value(&it), &child);

@@ -223,11 +223,10 @@ static bool read_literal(struct decoder *d, struct stream *s) {
   memcpy(wrapped + 4, d->at, size);
   d->at += size;
   struct error ignored;
-  bson_t doc;
   bson_value_t v;
   if (!doc_validate(wrapped, total, &ignored)) return false;
-  doc_view(&doc, wrapped, total);
-  if (!doc_value(&doc, "", &v)) return false;
+  const bson_t *doc = DOC_VIEW(wrapped, total);
+  if (!doc_value(doc, "", &v)) return false;
   begin_stream(s, &v);
   return true;
 }
@@ -275,11 +274,10 @@ static bool is_split(const struct decoder *d, const bson_iter_t *it) {
 // Returns the number of scalar fields. Begins a stream for each of them unless `streams` is NULL.
 static size_t begin_fields(const struct decoder *d, const bson_t *reference, struct stream *streams) {
   size_t n = 0;
-  bson_t child;
   for (bson_iter_t it = doc_iter(reference); bson_iter_next(&it);) {
     if (is_split(d, &it)) {
-      iter_doc(&child, &it);
-      n += begin_fields(d, &child, streams ? streams + n : NULL);
+      const bson_t *child = ITER_DOC(&it);
+      n += begin_fields(d, child, streams ? streams + n : NULL);
       continue;
     }
     if (streams) begin_stream(&streams[n], bson_iter_value(&it));
@@ -318,20 +316,19 @@ static bool read_section(struct decoder *d) {
   uint8_t kind = *d->at++;
   size_t size = length_at(d, d->at);
   struct error ignored;
-  bson_t reference;
   if (size > (size_t)(d->end - d->at) || !doc_validate(d->at, size, &ignored)) return false;
-  doc_view(&reference, d->at, size);
+  const bson_t *reference = DOC_VIEW(d->at, size);
   d->at += size;
   d->arrays = kind != SECTION_WITHOUT_ARRAYS;
-  size_t n = begin_fields(d, &reference, NULL);
+  size_t n = begin_fields(d, reference, NULL);
   if (!n || n > d->limits->bytes / sizeof(struct stream)) return false;
   struct stream *streams = arena_alloc(d->arena, n * sizeof *streams);
-  (void)begin_fields(d, &reference, streams);
+  (void)begin_fields(d, reference, streams);
   while (!needs_item(streams) || (d->at < d->end && *d->at)) {
     char text[ARRAY_KEY_BYTES];
     const char *name = next_row(d, text);
     struct stream *next = streams;
-    if (!name || !append_part(d, &reference, kind == SECTION_OF_ARRAYS, &next, name, d->out)) return false;
+    if (!name || !append_part(d, reference, kind == SECTION_OF_ARRAYS, &next, name, d->out)) return false;
   }
   if (d->at == d->end) return false;
   d->at++;

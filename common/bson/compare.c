@@ -86,11 +86,9 @@ static int compare_codewscope(const bson_value_t *a, const bson_value_t *b) {
   int order = compare_bytes(a->value.v_codewscope.code, a->value.v_codewscope.code_len, b->value.v_codewscope.code,
                             b->value.v_codewscope.code_len);
   if (order) return order;
-  bson_t x;
-  doc_view(&x, a->value.v_codewscope.scope_data, a->value.v_codewscope.scope_len);
-  bson_t y;
-  doc_view(&y, b->value.v_codewscope.scope_data, b->value.v_codewscope.scope_len);
-  return doc_compare(&x, &y);
+  const bson_t *x = DOC_VIEW(a->value.v_codewscope.scope_data, a->value.v_codewscope.scope_len);
+  const bson_t *y = DOC_VIEW(b->value.v_codewscope.scope_data, b->value.v_codewscope.scope_len);
+  return doc_compare(x, y);
 }
 
 static int compare_fields(const struct collation *c, struct elements x, struct elements y, bool names) {

@@ -6,8 +6,9 @@
 
 #include "common/bson/number.h"
 
-void doc_view(bson_t *view, const uint8_t *data, size_t len) {
+const bson_t *doc_view(bson_t *view, const uint8_t *data, size_t len) {
   if (!bson_init_static(view, data, len)) bson_init(view);
+  return view;
 }
 
 bool doc_get(const bson_t *doc, const char *name, bson_iter_t *it) {
@@ -41,6 +42,15 @@ bson_iter_t doc_children(const bson_t *doc, const char *name) {
   return doc_get(doc, name, &it) ? iter_children(&it) : (bson_iter_t){0};
 }
 
+size_t value_count(const bson_value_t *v) {
+  return bson_count_keys(VALUE_DOC(v));
+}
+
+const char *doc_first_key(const bson_t *doc) {
+  bson_iter_t it = doc_iter(doc);
+  return bson_iter_next(&it) ? bson_iter_key(&it) : "";
+}
+
 bool iter_is_number(const bson_iter_t *it) {
   return BSON_ITER_HOLDS_NUMBER(it) || BSON_ITER_HOLDS_DECIMAL128(it);
 }
@@ -50,7 +60,7 @@ int64_t iter_i64(const bson_iter_t *it) {
   return value_i64(bson_iter_value(&copy));
 }
 
-void iter_doc(bson_t *view, const bson_iter_t *it) {
+const bson_t *iter_doc(bson_t *view, const bson_iter_t *it) {
   const uint8_t *data = NULL;
   uint32_t len = 0;
   if (BSON_ITER_HOLDS_ARRAY(it))
@@ -58,6 +68,7 @@ void iter_doc(bson_t *view, const bson_iter_t *it) {
   else if (BSON_ITER_HOLDS_DOCUMENT(it))
     bson_iter_document(it, &len, &data);
   if (!data || !bson_init_static(view, data, len)) bson_init(view);
+  return view;
 }
 
 bool value_is_number(const bson_value_t *v) {
@@ -238,6 +249,11 @@ static void *unconst(const void *p) {
 
 bson_value_t value_str(const char *s) {
   return (bson_value_t){.value_type = BSON_TYPE_UTF8, .value.v_utf8 = {.str = unconst(s), .len = (uint32_t)strlen(s)}};
+}
+
+bson_value_t value_uuid(const uint8_t uuid[16]) {
+  return (bson_value_t){.value_type = BSON_TYPE_BINARY,
+                        .value.v_binary = {.data = unconst(uuid), .data_len = 16, .subtype = BSON_SUBTYPE_UUID}};
 }
 
 static bson_value_t value_of(bson_type_t type, const bson_t *doc) {

@@ -31,13 +31,21 @@ bool doc_nests_within(const uint8_t *data, size_t len, size_t depth);
 // Makes *view a read-only view over bytes known to be a document. The view must not be destroyed, and, like every
 // bson_t, NEVER COPIED BY ASSIGNMENT or returned by value: libbson keeps pointers into the struct itself. Structs that
 // hold a bson_t are filled in place; what has to travel by value is a bson_value_t or (data, len).
-void doc_view(bson_t *view, const uint8_t *data, size_t len);
+const bson_t *doc_view(bson_t *view, const uint8_t *data, size_t len); // returns `view`
+
+// Return a view that is valid until the end of the enclosing block. VALUE_DOC() needs a document or an array, and
+// evaluates `v` twice.
+#define DOC_VIEW(data, len) doc_view(&(bson_t){0}, data, len)
+#define VALUE_DOC(v) DOC_VIEW((v)->value.v_doc.data, (v)->value.v_doc.data_len)
+#define ITER_DOC(it) iter_doc(&(bson_t){0}, it)
 
 // The first field of this name (not a dotted path). false: not there.
 bool doc_get(const bson_t *doc, const char *name, bson_iter_t *it);
 bool doc_get_n(const bson_t *doc, const char *name, size_t n, bson_iter_t *it); // the first n bytes of `name`
 bool doc_value(const bson_t *doc, const char *name, bson_value_t *out);
 bool doc_has(const bson_t *doc, const char *name);
+// Returns the name of the first field, such as a command's name, or "" if the document is empty.
+const char *doc_first_key(const bson_t *doc);
 
 // Return an iterator that stands before the first element:
 //
@@ -48,6 +56,7 @@ bson_iter_t doc_iter(const bson_t *doc);
 bson_iter_t value_elements(const bson_value_t *v); // v must be a document or an array
 bson_iter_t iter_children(const bson_iter_t *it);
 bson_iter_t doc_children(const bson_t *doc, const char *name);
+size_t value_count(const bson_value_t *v); // the number of elements of a document or an array
 
 // Typed reads. Numbers are accepted from int32, int64, double and Decimal128 (truncated). Missing or another type:
 // `otherwise`. Truth: false for false, 0, null, undefined and missing.
@@ -62,8 +71,8 @@ bool doc_timestamp(const bson_t *doc, const char *name, uint64_t *ts); // t in t
 
 bool iter_is_number(const bson_iter_t *it);
 int64_t iter_i64(const bson_iter_t *it);
-uint64_t iter_timestamp(const bson_iter_t *it);     // of one that holds a timestamp; as doc_timestamp()
-void iter_doc(bson_t *view, const bson_iter_t *it); // view of an embedded document or array; else an empty one
+uint64_t iter_timestamp(const bson_iter_t *it);              // of one that holds a timestamp; as doc_timestamp()
+const bson_t *iter_doc(bson_t *view, const bson_iter_t *it); // view of an embedded document or array; else an empty one
 bool value_is_number(const bson_value_t *v);
 bool value_truthy(const bson_value_t *v);
 int64_t value_i64(const bson_value_t *v); // truncates; clamps doubles out of range
@@ -78,8 +87,9 @@ bson_value_t value_int32(int32_t n);
 bson_value_t value_int64(int64_t n);
 bson_value_t value_number(int64_t n); // int32 when it fits, else int64: MongoDB's "append number"
 bson_value_t value_real(double d);
-bson_value_t value_str(const char *s);     // borrows s
-bson_value_t value_doc(const bson_t *doc); // borrows doc's bytes
+bson_value_t value_str(const char *s);           // borrows s
+bson_value_t value_uuid(const uint8_t uuid[16]); // borrows uuid
+bson_value_t value_doc(const bson_t *doc);       // borrows doc's bytes
 bson_value_t value_array(const bson_t *doc);
 
 // Copies a document (a view, mostly) into the arena; read-only.
@@ -120,6 +130,14 @@ bson_t *doc_without(struct arena *a, const bson_t *doc, const char *name, ...) _
 #define ARENA_BCON(a, ...) arena_bcon(a, __VA_ARGS__, NULL)
 bson_t *arena_bcon(struct arena *a, ...) __attribute__((sentinel));
 #define BCON_UUID(uuid) BCON_BIN(BSON_SUBTYPE_UUID, uuid, 16)
+
+// Begins an embedded document of `parent` and returns it. It is valid until the end of the enclosing block. The caller
+// must not use `parent` before bson_append_document_end().
+#define DOC_BEGIN(parent, name) doc_begin(parent, name, &(bson_t){0})
+static inline bson_t *doc_begin(bson_t *parent, const char *name, bson_t *storage) {
+  BSON_APPEND_DOCUMENT_BEGIN(parent, name, storage);
+  return storage;
+}
 
 // Byte-for-byte equality of two documents.
 bool doc_equal_bytes(const bson_t *a, const bson_t *b);

@@ -72,8 +72,8 @@ void bson_array_add_iter(struct bson_array *a, const bson_iter_t *it) {
   doc_append_iter(a->bson, bson_array_next_key(a), it);
 }
 
-void bson_array_begin_doc(struct bson_array *a, bson_t *doc) {
-  bson_append_document_begin(a->bson, bson_array_next_key(a), -1, doc);
+bson_t *bson_array_begin_doc(struct bson_array *a, bson_t *doc) {
+  return doc_begin(a->bson, bson_array_next_key(a), doc);
 }
 
 void bson_array_end_doc(struct bson_array *a, bson_t *doc) {

@@ -66,7 +66,9 @@ void bson_array_add_value(struct bson_array *a, bson_value_t v);
 void bson_array_add_iter(struct bson_array *a, const bson_iter_t *it);
 
 // Begins a document that is written in place. The caller must not append to the array before bson_array_end_doc().
-void bson_array_begin_doc(struct bson_array *a, bson_t *doc);
+// The macro's document is valid until the end of the enclosing block.
+#define BSON_ARRAY_BEGIN_DOC(a) bson_array_begin_doc(a, &(bson_t){0})
+bson_t *bson_array_begin_doc(struct bson_array *a, bson_t *doc); // returns `doc`
 void bson_array_end_doc(struct bson_array *a, bson_t *doc);
 
 // Returns the key of the next element, which the caller must append to a->bson. The key is valid until the builder's

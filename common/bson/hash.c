@@ -32,10 +32,9 @@ static int64_t hashed_number(const bson_value_t *v) {
 static void add_value(struct buf *b, const bson_value_t *v);
 
 static void add_fields(struct buf *b, const uint8_t *data, uint32_t len) {
-  bson_t doc;
-  doc_view(&doc, data, len);
+  const bson_t *doc = DOC_VIEW(data, len);
   bson_iter_t it;
-  if (bson_iter_init(&it, &doc)) {
+  if (bson_iter_init(&it, doc)) {
     while (bson_iter_next(&it)) {
       const bson_value_t *v = bson_iter_value(&it);
       buf_add_u32le(b, (uint32_t)value_canonical_type(v->value_type));

@@ -42,13 +42,12 @@ static void walk(struct field *f) {
       f->rest = NULL;
       return;
     }
-    bson_t doc;
-    doc_view(&doc, f->value.value.v_doc.data, f->value.value.v_doc.data_len);
-    size_t len = path_part_length(f->rest, doc.len);
+    const bson_t *doc = VALUE_DOC(&f->value);
+    size_t len = path_part_length(f->rest, doc->len);
     // A numeric component indexes into the array; otherwise the array is expanded by the caller.
     if (array && !path_part_is_digits(f->rest, len)) return;
     bson_iter_t it;
-    bool found = doc_get_n(&doc, f->rest, len, &it);
+    bool found = doc_get_n(doc, f->rest, len, &it);
     if (!found && array) return; // no such position: as a name in the array's documents
     f->value = found ? *bson_iter_value(&it) : (bson_value_t){.value_type = BSON_TYPE_EOD};
     f->rest = found && f->rest[len] ? f->rest + len + 1 : NULL;
@@ -131,11 +130,10 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
     if (fields[i].value.value_type != BSON_TYPE_ARRAY) settle(x, &fields[i], i);
   }
   const uint8_t *array_data = expanded->value.value.v_doc.data;
-  bson_t array;
-  doc_view(&array, array_data, expanded->value.value.v_doc.data_len);
+  const bson_t *array = DOC_VIEW(array_data, expanded->value.value.v_doc.data_len);
   bson_iter_t it;
   bool any = false;
-  if (!bson_iter_init(&it, &array)) return true;
+  if (!bson_iter_init(&it, array)) return true;
   while (bson_iter_next(&it)) {
     struct field element[KEY_MAX_FIELDS];
     memcpy(element, fields, x->n_fields * sizeof *element);
@@ -303,11 +301,10 @@ static bool is_clear_in_array(const bson_t *array, const char *path, struct erro
   size_t len = path_part_length(path, array->len);
   bool by_position = path_part_is_digits(path, len) && doc_get_n(array, path, len, &element);
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
-    bson_t doc;
     bson_iter_t field;
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
-    iter_doc(&doc, &it);
-    if (by_position && doc_get_n(&doc, path, len, &field)) {
+    const bson_t *doc = ITER_DOC(&it);
+    if (by_position && doc_get_n(doc, path, len, &field)) {
       return error_set(err, INDEX_AMBIGUOUS,
                        "Ambiguous field name found in array (do not use numeric field names in embedded elements in an "
                        "array), field: '%.*s'",
@@ -320,13 +317,12 @@ static bool is_clear_in_array(const bson_t *array, const char *path, struct erro
 
 // Whether the rest of a path, from this value on, has one meaning. It recurses as deep as the path is long.
 static bool is_clear(const bson_iter_t *at, const char *path, struct error *err) {
-  bson_t doc;
   bson_iter_t it;
   if (!BSON_ITER_HOLDS_DOCUMENT(at) && !BSON_ITER_HOLDS_ARRAY(at)) return true;
-  iter_doc(&doc, at);
-  if (BSON_ITER_HOLDS_ARRAY(at)) return is_clear_in_array(&doc, path, err);
-  size_t len = path_part_length(path, doc.len);
-  return !path[len] || !doc_get_n(&doc, path, len, &it) || is_clear(&it, path + len + 1, err);
+  const bson_t *doc = ITER_DOC(at);
+  if (BSON_ITER_HOLDS_ARRAY(at)) return is_clear_in_array(doc, path, err);
+  size_t len = path_part_length(path, doc->len);
+  return !path[len] || !doc_get_n(doc, path, len, &it) || is_clear(&it, path + len + 1, err);
 }
 
 bool index_takes(const bson_t *pattern, const bson_t *doc, struct error *err) {

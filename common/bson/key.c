@@ -87,10 +87,9 @@ static void append_u32(struct buf *to, uint32_t n) {
 }
 
 static void append_fields(const struct collation *c, struct buf *to, const uint8_t *data, uint32_t len, bool names) {
-  bson_t doc;
-  doc_view(&doc, data, len);
+  const bson_t *doc = DOC_VIEW(data, len);
   bson_iter_t it;
-  if (bson_iter_init(&it, &doc)) {
+  if (bson_iter_init(&it, doc)) {
     while (bson_iter_next(&it)) {
       if (names) {
         buf_add_byte(to, type_byte(bson_iter_type(&it)));

@@ -93,16 +93,14 @@ static bool each_in_array(const bson_t *array, const char *path, bool (*fn)(void
     if (!find_component(array, path, &it, &rest)) return true;
     if (!rest) return fn(ctx, bson_iter_value(&it));
     if (!is_container(&it)) return true;
-    bson_t inner;
-    iter_doc(&inner, &it);
-    return BSON_ITER_HOLDS_ARRAY(&it) ? each_in_array(&inner, rest, fn, ctx) : each_in_document(&inner, rest, fn, ctx);
+    const bson_t *inner = ITER_DOC(&it);
+    return BSON_ITER_HOLDS_ARRAY(&it) ? each_in_array(inner, rest, fn, ctx) : each_in_document(inner, rest, fn, ctx);
   }
   if (!bson_iter_init(&it, array)) return true;
   while (bson_iter_next(&it)) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
-    bson_t inner;
-    iter_doc(&inner, &it);
-    if (!each_in_document(&inner, path, fn, ctx)) return false;
+    const bson_t *inner = ITER_DOC(&it);
+    if (!each_in_document(inner, path, fn, ctx)) return false;
   }
   return true;
 }
@@ -114,9 +112,8 @@ static bool each_in_document(const bson_t *doc, const char *path, bool (*fn)(voi
   if (!find_component(doc, path, &it, &rest)) return fn(ctx, NULL);
   if (!rest) return fn(ctx, bson_iter_value(&it));
   if (!is_container(&it)) return fn(ctx, NULL);
-  bson_t inner;
-  iter_doc(&inner, &it);
-  return BSON_ITER_HOLDS_ARRAY(&it) ? each_in_array(&inner, rest, fn, ctx) : each_in_document(&inner, rest, fn, ctx);
+  const bson_t *inner = ITER_DOC(&it);
+  return BSON_ITER_HOLDS_ARRAY(&it) ? each_in_array(inner, rest, fn, ctx) : each_in_document(inner, rest, fn, ctx);
 }
 
 bool path_each(const bson_t *doc, const char *path, bool (*fn)(void *ctx, const bson_value_t *v), void *ctx) {

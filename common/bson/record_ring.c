@@ -86,16 +86,15 @@ void record_ring_add(struct record_ring *ring, int64_t now_us, uint64_t key, con
 
 static void append_record(const struct record_ring *ring, struct bson_array *list, const struct ring_record *record) {
   const struct ring_rules *rules = rules_of(ring);
-  bson_t doc;
-  bson_array_begin_doc(list, &doc);
-  BSON_APPEND_INT64(&doc, "n", record->number);
-  BSON_APPEND_DOUBLE(&doc, "mono", record_ms(record->time_us));
-  (void)bson_concat(&doc, record->fields);
-  if (!rules->has_bursts && record->count > 1) BSON_APPEND_INT64(&doc, "count", record->count);
-  if (rules->has_bursts && record->count > rules->kept) BSON_APPEND_INT64(&doc, "burst", record->first_number);
+  bson_t *doc = BSON_ARRAY_BEGIN_DOC(list);
+  BSON_APPEND_INT64(doc, "n", record->number);
+  BSON_APPEND_DOUBLE(doc, "mono", record_ms(record->time_us));
+  (void)bson_concat(doc, record->fields);
+  if (!rules->has_bursts && record->count > 1) BSON_APPEND_INT64(doc, "count", record->count);
+  if (rules->has_bursts && record->count > rules->kept) BSON_APPEND_INT64(doc, "burst", record->first_number);
   if (rules->has_bursts && omitted_by(ring, record))
-    BCON_APPEND(&doc, "omitted", BCON_INT64(omitted_by(ring, record)), "longestMs", BCON_DOUBLE(record->longest_ms));
-  bson_array_end_doc(list, &doc);
+    BCON_APPEND(doc, "omitted", BCON_INT64(omitted_by(ring, record)), "longestMs", BCON_DOUBLE(record->longest_ms));
+  bson_array_end_doc(list, doc);
 }
 
 void record_ring_reply(struct record_ring *ring, int64_t now_us, const bson_t *request, bson_t *reply) {

@@ -61,9 +61,8 @@ void cluster_clock_append(const struct cluster_clock *c, bson_t *doc) {
       .key_type = BSON_TYPE_INT64,
       .key_name = "keyId",
   };
-  bson_t view;
-  doc_view(&view, (const uint8_t *)&g, sizeof g);
-  BSON_APPEND_DOCUMENT(doc, "$clusterTime", &view);
+  const bson_t *view = DOC_VIEW((const uint8_t *)&g, sizeof g);
+  BSON_APPEND_DOCUMENT(doc, "$clusterTime", view);
 }
 
 uint64_t cluster_clock_tick(struct cluster_clock *c) {

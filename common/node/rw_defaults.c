@@ -140,10 +140,9 @@ bool get_rw_defaults_run(struct request *r, bson_t *reply, struct error *err) {
 
 void rw_defaults_append_status(struct node *n, struct arena *a, bson_t *reply) {
   if (is_shard(n, a)) return;
-  bson_t section;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "defaultRWConcern", &section);
-  rw_defaults_append(n, stored(n, a), &section);
-  bson_append_document_end(reply, &section);
+  bson_t *section = DOC_BEGIN(reply, "defaultRWConcern");
+  rw_defaults_append(n, stored(n, a), section);
+  bson_append_document_end(reply, section);
 }
 
 bool rw_defaults_has_write_concern(struct node *n, struct arena *a) {

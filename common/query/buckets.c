@@ -135,11 +135,10 @@ static bool add_value(struct unpacking *u, size_t row, const char *field, const 
 // Appends the values of a field of `data` to `rows`, under their row numbers.
 static bool read_column(bson_iter_t *field, struct column_limits *limits, bson_t *rows, struct error *err) {
   const bson_value_t *v = bson_iter_value(field);
-  bson_t plain;
   if (v->value_type == BSON_TYPE_BINARY && (int)v->value.v_binary.subtype == SUBTYPE_COLUMN)
     return column_decode(v->value.v_binary.data, v->value.v_binary.data_len, limits, rows, err);
-  iter_doc(&plain, field);
-  return (BSON_ITER_HOLDS_DOCUMENT(field) && bson_concat(rows, &plain)) || malformed(err);
+  const bson_t *plain = ITER_DOC(field);
+  return (BSON_ITER_HOLDS_DOCUMENT(field) && bson_concat(rows, plain)) || malformed(err);
 }
 
 // The first column is that of the time field, which determines the number of measurements.

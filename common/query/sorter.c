@@ -168,9 +168,8 @@ const bson_t *sorter_next(struct sorter *x) {
   len = BSON_UINT32_FROM_LE(len);
   doc_view(&x->current, doc, len);
   if (x->metadata) {
-    bson_t metadata;
-    doc_view(&metadata, doc + len, e->value_len - len);
-    metadata_read(x->metadata, &metadata);
+    const bson_t *metadata = DOC_VIEW(doc + len, e->value_len - len);
+    metadata_read(x->metadata, metadata);
   }
   return &x->current;
 }

@@ -231,27 +231,25 @@ static bool schema_tests_only_meta(const struct time_series *t, const bson_iter_
 }
 
 static bool filters_only_meta(const struct time_series *t, const bson_t *filter) {
-  bson_t list, clause;
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (time_series_is_meta(t, name) || !strcmp(name, "$comment")) continue;
     if (!strcmp(name, "$jsonSchema") && schema_tests_only_meta(t, &it)) continue;
     if (strcmp(name, "$and") != 0 && strcmp(name, "$or") != 0 && strcmp(name, "$nor") != 0) return false;
-    iter_doc(&list, &it);
-    for (bson_iter_t element = doc_iter(&list); bson_iter_next(&element);) {
-      iter_doc(&clause, &element);
-      if (!filters_only_meta(t, &clause)) return false;
+    const bson_t *list = ITER_DOC(&it);
+    for (bson_iter_t element = doc_iter(list); bson_iter_next(&element);) {
+      const bson_t *clause = ITER_DOC(&element);
+      if (!filters_only_meta(t, clause)) return false;
     }
   }
   return true;
 }
 
 static bool changes_only_meta(const struct time_series *t, const bson_t *change) {
-  bson_t fields;
   for (bson_iter_t it = doc_iter(change); bson_iter_next(&it);) {
     bool renames = !strcmp(bson_iter_key(&it), "$rename");
-    iter_doc(&fields, &it);
-    for (bson_iter_t field = doc_iter(&fields); bson_iter_next(&field);) {
+    const bson_t *fields = ITER_DOC(&it);
+    for (bson_iter_t field = doc_iter(fields); bson_iter_next(&field);) {
       if (!time_series_is_meta(t, bson_iter_key(&field))) return false;
       if (renames && BSON_ITER_HOLDS_UTF8(&field) && !time_series_is_meta(t, bson_iter_utf8(&field, NULL)))
         return false;

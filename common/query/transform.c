@@ -23,19 +23,17 @@ typedef bool parse_stage(struct arena *a, struct transform *t, const bson_value_
 
 static bool parse_project(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
                           struct error *err) {
-  bson_t doc;
   if (!value_is_doc(spec)) return error_set(err, 15969, "$project specification must be an object");
-  doc_view(&doc, spec->value.v_doc.data, spec->value.v_doc.data_len);
-  t->projection = projection_parse_stage(a, &doc, vars, err);
+  const bson_t *doc = VALUE_DOC(spec);
+  t->projection = projection_parse_stage(a, doc, vars, err);
   return t->projection || (err && err->code == 51272 ? false : error_prefix(err, "Invalid $project"));
 }
 
 static bool parse_add(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
                       struct error *err) {
-  bson_t doc;
   if (!needs_document(t->stage, spec, 40272, err)) return false;
-  doc_view(&doc, spec->value.v_doc.data, spec->value.v_doc.data_len);
-  t->projection = projection_parse_add(a, &doc, vars, err);
+  const bson_t *doc = VALUE_DOC(spec);
+  t->projection = projection_parse_add(a, doc, vars, err);
   return t->projection || error_prefix(err, "Invalid %s", t->stage);
 }
 

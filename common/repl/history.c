@@ -206,14 +206,14 @@ static void append_entries(const struct repl *r, bson_t *state) {
   struct bson_array list = BSON_ARRAY_BEGIN(state, "entries");
   for (uint64_t index = last > SHOWN_ENTRIES ? last - SHOWN_ENTRIES + 1 : 1; index <= last; index++) {
     const struct entry *e = raft_log_get(r->log, index);
-    bson_t doc, row;
+    bson_t doc;
     if (!e || e->type != ENTRY_COMMAND) continue;
     entry_doc(e, &doc);
-    bson_array_begin_doc(&list, &row);
-    BSON_APPEND_INT64(&row, "index", (int64_t)index);
-    record_append_ts(&row, entry_ts(&doc));
-    append_if_noop(&row, e);
-    bson_array_end_doc(&list, &row);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_INT64(row, "index", (int64_t)index);
+    record_append_ts(row, entry_ts(&doc));
+    append_if_noop(row, e);
+    bson_array_end_doc(&list, row);
   }
   bson_array_end(state, &list);
 }
@@ -238,12 +238,11 @@ static void append_members(const struct repl *r, bson_t *state) {
   struct config_member m;
   struct bson_array list = BSON_ARRAY_BEGIN(state, "members");
   while (config_next_member(r->config, &walk, &m)) {
-    bson_t row;
-    bson_array_begin_doc(&list, &row);
-    BCON_APPEND(&row, "host", BCON_UTF8(m.host), "votes", NUMBER(m.votes), "priority", BCON_DOUBLE(m.priority));
-    if (m.arbiter) BSON_APPEND_BOOL(&row, "arbiter", true);
-    if (m.delay_s) BSON_APPEND_INT64(&row, "delaySecs", m.delay_s);
-    bson_array_end_doc(&list, &row);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&list);
+    BCON_APPEND(row, "host", BCON_UTF8(m.host), "votes", NUMBER(m.votes), "priority", BCON_DOUBLE(m.priority));
+    if (m.arbiter) BSON_APPEND_BOOL(row, "arbiter", true);
+    if (m.delay_s) BSON_APPEND_INT64(row, "delaySecs", m.delay_s);
+    bson_array_end_doc(&list, row);
   }
   bson_array_end(state, &list);
 }
@@ -262,9 +261,8 @@ static void append_state(const struct repl *r, bson_t *state) {
 }
 
 void repl_history_reply(struct repl *r, const bson_t *request, bson_t *reply) {
-  bson_t state;
   record_ring_reply(&r->history.ring, clock_mono_us(), request, reply);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "state", &state);
-  if (r->consensus && r->config) append_state(r, &state);
-  bson_append_document_end(reply, &state);
+  bson_t *state = DOC_BEGIN(reply, "state");
+  if (r->consensus && r->config) append_state(r, state);
+  bson_append_document_end(reply, state);
 }

@@ -17,11 +17,10 @@
 enum { LEAST_HEALTHY_MS = 2000, STATE_ARBITER = 7 };
 
 static void append_optime(bson_t *doc, const char *name, const struct optime *t) {
-  bson_t sub;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, name, &sub);
-  doc_append_ts(&sub, "ts", t->ts);
-  BSON_APPEND_INT64(&sub, "t", t->ts ? t->term : -1);
-  bson_append_document_end(doc, &sub);
+  bson_t *sub = DOC_BEGIN(doc, name);
+  doc_append_ts(sub, "ts", t->ts);
+  BSON_APPEND_INT64(sub, "t", t->ts ? t->term : -1);
+  bson_append_document_end(doc, sub);
 }
 
 // The host by which the configuration knows the member with this id. NULL: unknown.
@@ -84,15 +83,15 @@ static void append_arbiters(const struct repl *r, bson_t *reply) {
 static void append_own_traits(const struct repl *r, bson_t *reply) {
   struct config_walk walk = {0};
   struct config_member m;
-  bson_t doc, tags;
+  bson_t tags;
   while (config_next_member(r->config, &walk, &m)) {
     if (strcmp(m.host, r->self) != 0) continue;
     if (m.priority == 0) BSON_APPEND_BOOL(reply, m.arbiter ? "arbiterOnly" : "passive", true);
     if (m.hidden) BSON_APPEND_BOOL(reply, "hidden", true);
     if (m.delay_s) BSON_APPEND_INT32(reply, "secondaryDelaySecs", (int32_t)m.delay_s);
     if (r->role.state == MEMBER_SECONDARY && is_vote_pending(r, &m)) BSON_APPEND_BOOL(reply, "votePending", true);
-    iter_doc(&doc, &walk.it);
-    if (doc_doc(&doc, "tags", &tags) && !bson_empty(&tags)) BSON_APPEND_DOCUMENT(reply, "tags", &tags);
+    const bson_t *doc = ITER_DOC(&walk.it);
+    if (doc_doc(doc, "tags", &tags) && !bson_empty(&tags)) BSON_APPEND_DOCUMENT(reply, "tags", &tags);
     return;
   }
 }
@@ -112,14 +111,13 @@ void repl_append_write_position(const struct repl *r, bson_t *reply) {
 }
 
 static void append_last_write(const struct repl *r, bson_t *reply) {
-  bson_t sub;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "lastWrite", &sub);
-  append_optime(&sub, "opTime", &r->apply.last);
-  BSON_APPEND_DATE_TIME(&sub, "lastWriteDate", r->apply.last_wall_ms);
+  bson_t *sub = DOC_BEGIN(reply, "lastWrite");
+  append_optime(sub, "opTime", &r->apply.last);
+  BSON_APPEND_DATE_TIME(sub, "lastWriteDate", r->apply.last_wall_ms);
   struct optime point = majority_point(r);
-  append_optime(&sub, "majorityOpTime", &point);
-  BSON_APPEND_DATE_TIME(&sub, "majorityWriteDate", majority_point_wall_ms(r));
-  bson_append_document_end(reply, &sub);
+  append_optime(sub, "majorityOpTime", &point);
+  BSON_APPEND_DATE_TIME(sub, "majorityWriteDate", majority_point_wall_ms(r));
+  bson_append_document_end(reply, sub);
 }
 
 void repl_hello(const struct repl *r, bson_t *reply) {
@@ -154,19 +152,18 @@ void repl_hello(const struct repl *r, bson_t *reply) {
 // --- replSetGetStatus ---
 
 static void append_optimes(const struct repl *r, bson_t *reply) {
-  bson_t sub;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "optimes", &sub);
+  bson_t *sub = DOC_BEGIN(reply, "optimes");
   struct optime point = majority_point(r), readable = {.ts = majority_read_time(r), .term = point.term};
-  append_optime(&sub, "lastCommittedOpTime", &point);
-  BSON_APPEND_DATE_TIME(&sub, "lastCommittedWallTime", majority_point_wall_ms(r));
-  append_optime(&sub, "readConcernMajorityOpTime", &readable);
-  append_optime(&sub, "appliedOpTime", &r->apply.last);
-  append_optime(&sub, "durableOpTime", &r->apply.last);
-  append_optime(&sub, "writtenOpTime", &r->apply.last);
-  BSON_APPEND_DATE_TIME(&sub, "lastAppliedWallTime", r->apply.last_wall_ms);
-  BSON_APPEND_DATE_TIME(&sub, "lastDurableWallTime", r->apply.last_wall_ms);
-  BSON_APPEND_DATE_TIME(&sub, "lastWrittenWallTime", r->apply.last_wall_ms);
-  bson_append_document_end(reply, &sub);
+  append_optime(sub, "lastCommittedOpTime", &point);
+  BSON_APPEND_DATE_TIME(sub, "lastCommittedWallTime", majority_point_wall_ms(r));
+  append_optime(sub, "readConcernMajorityOpTime", &readable);
+  append_optime(sub, "appliedOpTime", &r->apply.last);
+  append_optime(sub, "durableOpTime", &r->apply.last);
+  append_optime(sub, "writtenOpTime", &r->apply.last);
+  BSON_APPEND_DATE_TIME(sub, "lastAppliedWallTime", r->apply.last_wall_ms);
+  BSON_APPEND_DATE_TIME(sub, "lastDurableWallTime", r->apply.last_wall_ms);
+  BSON_APPEND_DATE_TIME(sub, "lastWrittenWallTime", r->apply.last_wall_ms);
+  bson_append_document_end(reply, sub);
 }
 
 static int32_t config_id(const struct repl *r, const char *host) {
@@ -275,52 +272,51 @@ static uint64_t id_of(const struct repl *r, const char *host) {
 static void append_members(const struct repl *r, bson_t *reply) {
   struct config_walk walk = {0};
   struct config_member m;
-  bson_t list, doc;
+  bson_t list;
   char buffer[16];
   const char *key;
   BSON_APPEND_ARRAY_BEGIN(reply, "members", &list);
   for (uint32_t n = 0; config_next_member(r->config, &walk, &m); n++) {
     bool self = !strcmp(m.host, r->self);
     bson_uint32_to_string(n, &key, buffer, sizeof buffer);
-    BSON_APPEND_DOCUMENT_BEGIN(&list, key, &doc);
-    BSON_APPEND_INT32(&doc, "_id", m.id);
-    BSON_APPEND_UTF8(&doc, "name", m.host);
+    bson_t *doc = DOC_BEGIN(&list, key);
+    BSON_APPEND_INT32(doc, "_id", m.id);
+    BSON_APPEND_UTF8(doc, "name", m.host);
     if (self)
-      append_self(r, &doc);
+      append_self(r, doc);
     else
-      append_other(r, id_of(r, m.host), m.host, &doc);
-    if (is_vote_pending(r, &m)) BSON_APPEND_BOOL(&doc, "votePending", true);
-    if (m.delay_s) BSON_APPEND_INT64(&doc, "secondaryDelaySecs", m.delay_s);
-    BSON_APPEND_INT32(&doc, "configVersion", (int32_t)doc_i64(r->config, "version", 1));
-    BSON_APPEND_INT32(&doc, "configTerm", (int32_t)doc_i64(r->config, "term", 1));
+      append_other(r, id_of(r, m.host), m.host, doc);
+    if (is_vote_pending(r, &m)) BSON_APPEND_BOOL(doc, "votePending", true);
+    if (m.delay_s) BSON_APPEND_INT64(doc, "secondaryDelaySecs", m.delay_s);
+    BSON_APPEND_INT32(doc, "configVersion", (int32_t)doc_i64(r->config, "version", 1));
+    BSON_APPEND_INT32(doc, "configTerm", (int32_t)doc_i64(r->config, "term", 1));
     if (self) {
-      if (r->election.maintenance) BSON_APPEND_INT32(&doc, "maintenanceMode", r->election.maintenance);
-      BSON_APPEND_BOOL(&doc, "self", true);
-      BSON_APPEND_UTF8(&doc, "lastHeartbeatMessage", "");
+      if (r->election.maintenance) BSON_APPEND_INT32(doc, "maintenanceMode", r->election.maintenance);
+      BSON_APPEND_BOOL(doc, "self", true);
+      BSON_APPEND_UTF8(doc, "lastHeartbeatMessage", "");
     }
-    bson_append_document_end(&list, &doc);
+    bson_append_document_end(&list, doc);
   }
   bson_append_array_end(reply, &list);
 }
 
 static void append_won_election(const struct repl *r, bson_t *reply) {
   const struct won_election *won = &r->election.metrics.won;
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "electionCandidateMetrics", &doc);
-  BSON_APPEND_UTF8(&doc, "lastElectionReason", won->reason);
-  BSON_APPEND_DATE_TIME(&doc, "lastElectionDate", r->role.elected_ms);
-  BSON_APPEND_INT64(&doc, "electionTerm", (int64_t)r->role.leading);
-  append_optime(&doc, "lastCommittedOpTimeAtElection", &won->applied);
-  append_optime(&doc, "lastSeenWrittenOpTimeAtElection", &won->applied);
-  append_optime(&doc, "lastSeenOpTimeAtElection", &won->applied);
-  BSON_APPEND_INT32(&doc, "numVotesNeeded", won->votes_needed);
-  BSON_APPEND_DOUBLE(&doc, "priorityAtElection", won->priority);
-  BSON_APPEND_INT64(&doc, "electionTimeoutMillis", config_shown_election_timeout(r->config));
-  if (won->prior_primary >= 0) BSON_APPEND_INT32(&doc, "priorPrimaryMemberId", won->prior_primary);
-  BSON_APPEND_INT64(&doc, "numCatchUpOps", 0);
-  BSON_APPEND_DATE_TIME(&doc, "newTermStartDate", r->role.state_since_ms);
-  BSON_APPEND_DATE_TIME(&doc, "wMajorityWriteAvailabilityDate", r->role.state_since_ms);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "electionCandidateMetrics");
+  BSON_APPEND_UTF8(doc, "lastElectionReason", won->reason);
+  BSON_APPEND_DATE_TIME(doc, "lastElectionDate", r->role.elected_ms);
+  BSON_APPEND_INT64(doc, "electionTerm", (int64_t)r->role.leading);
+  append_optime(doc, "lastCommittedOpTimeAtElection", &won->applied);
+  append_optime(doc, "lastSeenWrittenOpTimeAtElection", &won->applied);
+  append_optime(doc, "lastSeenOpTimeAtElection", &won->applied);
+  BSON_APPEND_INT32(doc, "numVotesNeeded", won->votes_needed);
+  BSON_APPEND_DOUBLE(doc, "priorityAtElection", won->priority);
+  BSON_APPEND_INT64(doc, "electionTimeoutMillis", config_shown_election_timeout(r->config));
+  if (won->prior_primary >= 0) BSON_APPEND_INT32(doc, "priorPrimaryMemberId", won->prior_primary);
+  BSON_APPEND_INT64(doc, "numCatchUpOps", 0);
+  BSON_APPEND_DATE_TIME(doc, "newTermStartDate", r->role.state_since_ms);
+  BSON_APPEND_DATE_TIME(doc, "wMajorityWriteAvailabilityDate", r->role.state_since_ms);
+  bson_append_document_end(reply, doc);
 }
 
 void repl_status(const struct repl *r, bson_t *reply) {

@@ -93,11 +93,10 @@ void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]) {
   static const uint8_t nobody[] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
                                    0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,
                                    0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
-  bson_t id;
-  BSON_APPEND_DOCUMENT_BEGIN(to, field, &id);
-  doc_append_uuid(&id, "id", lsid);
-  BSON_APPEND_BINARY(&id, "uid", BSON_SUBTYPE_BINARY, nobody, sizeof nobody);
-  bson_append_document_end(to, &id);
+  bson_t *id = DOC_BEGIN(to, field);
+  doc_append_uuid(id, "id", lsid);
+  BSON_APPEND_BINARY(id, "uid", BSON_SUBTYPE_BINARY, nobody, sizeof nobody);
+  bson_append_document_end(to, id);
 }
 
 static void append_last_use(bson_t *to, const struct session *x) {
@@ -242,10 +241,9 @@ bool sessions_only_there(struct error *err) {
 
 void session_append_new(bson_t *reply) {
   uint8_t uuid[16];
-  bson_t id;
   uuid_new(uuid);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "id", &id);
-  doc_append_uuid(&id, "id", uuid);
-  bson_append_document_end(reply, &id);
+  bson_t *id = DOC_BEGIN(reply, "id");
+  doc_append_uuid(id, "id", uuid);
+  bson_append_document_end(reply, id);
   BSON_APPEND_INT32(reply, "timeoutMinutes", TIMEOUT_MINUTES);
 }

@@ -15,12 +15,11 @@ static bool plan_cache_clear_run(struct request *r, bson_t *reply, struct error 
 
 // Every daemon takes texts in UTF-8; there are no scripts that could see others.
 static bool features_run(struct request *r, bson_t *reply, struct error *err) {
-  bson_t js;
   bson_oid_t id;
   bson_oid_init(&id, NULL);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "js", &js);
-  BSON_APPEND_BOOL(&js, "utf8", true);
-  bson_append_document_end(reply, &js);
+  bson_t *js = DOC_BEGIN(reply, "js");
+  BSON_APPEND_BOOL(js, "utf8", true);
+  bson_append_document_end(reply, js);
   BSON_APPEND_INT64(reply, "oidMachine", id.bytes[4] << 16 | id.bytes[5] << 8 | id.bytes[6]);
   return true;
 }
@@ -116,12 +115,11 @@ static void append_section(struct request *r, struct dispatcher *d, const char *
 }
 
 void diagnostic_data_append(struct request *r, struct dispatcher *d, bool member, bson_t *reply) {
-  bson_t data;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "data", &data);
-  BSON_APPEND_DATE_TIME(&data, "start", clock_wall_ms());
-  if (member) append_section(r, d, "shard", "replSetGetStatus", &data);
-  append_section(r, d, "router", "connPoolStats", &data);
-  append_section(r, d, "common", "serverStatus", &data);
-  BSON_APPEND_DATE_TIME(&data, "end", clock_wall_ms());
-  bson_append_document_end(reply, &data);
+  bson_t *data = DOC_BEGIN(reply, "data");
+  BSON_APPEND_DATE_TIME(data, "start", clock_wall_ms());
+  if (member) append_section(r, d, "shard", "replSetGetStatus", data);
+  append_section(r, d, "router", "connPoolStats", data);
+  append_section(r, d, "common", "serverStatus", data);
+  BSON_APPEND_DATE_TIME(data, "end", clock_wall_ms());
+  bson_append_document_end(reply, data);
 }

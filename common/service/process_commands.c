@@ -68,17 +68,16 @@ static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
 
 void network_status_append(const struct server *s, bson_t *reply) {
   struct server_traffic t = server_traffic(s);
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "network", &doc);
-  BSON_APPEND_INT64(&doc, "bytesIn", t.bytes_in);
-  BSON_APPEND_INT64(&doc, "bytesOut", t.bytes_out);
-  BSON_APPEND_INT64(&doc, "physicalBytesIn", t.bytes_in);
-  BSON_APPEND_INT64(&doc, "physicalBytesOut", t.bytes_out);
-  BSON_APPEND_INT64(&doc, "numSlowDNSOperations", 0);
-  BSON_APPEND_INT64(&doc, "numSlowSSLOperations", 0);
-  BSON_APPEND_INT64(&doc, "numRequests", t.requests);
-  buffers_status(&s->buffers, &doc);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "network");
+  BSON_APPEND_INT64(doc, "bytesIn", t.bytes_in);
+  BSON_APPEND_INT64(doc, "bytesOut", t.bytes_out);
+  BSON_APPEND_INT64(doc, "physicalBytesIn", t.bytes_in);
+  BSON_APPEND_INT64(doc, "physicalBytesOut", t.bytes_out);
+  BSON_APPEND_INT64(doc, "numSlowDNSOperations", 0);
+  BSON_APPEND_INT64(doc, "numSlowSSLOperations", 0);
+  BSON_APPEND_INT64(doc, "numRequests", t.requests);
+  buffers_status(&s->buffers, doc);
+  bson_append_document_end(reply, doc);
 }
 
 // --- the process ---
@@ -138,18 +137,17 @@ static const char *system_fact(struct arena *a, const char *path, const char *ke
 
 static void append_system(const struct utsname *u, bson_t *reply) {
   uint64_t memory = uv_get_total_memory(), limit = memory_of_process();
-  bson_t child;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "system", &child);
-  BSON_APPEND_DATE_TIME(&child, "currentTime", clock_wall_ms());
-  BSON_APPEND_UTF8(&child, "hostname", u->nodename);
-  BSON_APPEND_INT32(&child, "cpuAddrSize", 64);
-  BSON_APPEND_INT64(&child, "memSizeMB", (int64_t)(memory >> 20));
-  BSON_APPEND_INT64(&child, "memLimitMB", (int64_t)(limit >> 20));
-  BSON_APPEND_INT32(&child, "numCores", (int32_t)sysconf(_SC_NPROCESSORS_ONLN));
-  BSON_APPEND_INT32(&child, "numCoresAvailableToProcess", (int32_t)compute_allowed_processors());
-  BSON_APPEND_UTF8(&child, "cpuArch", u->machine);
-  BSON_APPEND_BOOL(&child, "numaEnabled", false);
-  bson_append_document_end(reply, &child);
+  bson_t *child = DOC_BEGIN(reply, "system");
+  BSON_APPEND_DATE_TIME(child, "currentTime", clock_wall_ms());
+  BSON_APPEND_UTF8(child, "hostname", u->nodename);
+  BSON_APPEND_INT32(child, "cpuAddrSize", 64);
+  BSON_APPEND_INT64(child, "memSizeMB", (int64_t)(memory >> 20));
+  BSON_APPEND_INT64(child, "memLimitMB", (int64_t)(limit >> 20));
+  BSON_APPEND_INT32(child, "numCores", (int32_t)sysconf(_SC_NPROCESSORS_ONLN));
+  BSON_APPEND_INT32(child, "numCoresAvailableToProcess", (int32_t)compute_allowed_processors());
+  BSON_APPEND_UTF8(child, "cpuArch", u->machine);
+  BSON_APPEND_BOOL(child, "numaEnabled", false);
+  bson_append_document_end(reply, child);
 }
 
 static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
@@ -185,7 +183,7 @@ void command_line_append(const struct options *o, const char *role, bson_t *repl
   FILE *f = fopen("/proc/self/cmdline", "re");
   char *word = NULL;
   size_t cap = 0;
-  bson_t argv, parsed;
+  bson_t argv;
   BSON_APPEND_ARRAY_BEGIN(reply, "argv", &argv);
   for (uint32_t n = 0; f && getdelim(&word, &cap, 0, f) > 0; n++) {
     char text[16];
@@ -194,10 +192,10 @@ void command_line_append(const struct options *o, const char *role, bson_t *repl
     if (bson_utf8_validate(word, strlen(word), false)) bson_append_utf8(&argv, key, (int)len, word, -1);
   }
   bson_append_array_end(reply, &argv);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "parsed", &parsed);
-  options_describe(o, &parsed);
-  if (role && !doc_has(&parsed, "sharding")) BCON_APPEND(&parsed, "sharding", "{", "clusterRole", role, "}");
-  bson_append_document_end(reply, &parsed);
+  bson_t *parsed = DOC_BEGIN(reply, "parsed");
+  options_describe(o, parsed);
+  if (role && !doc_has(parsed, "sharding")) BCON_APPEND(parsed, "sharding", "{", "clusterRole", role, "}");
+  bson_append_document_end(reply, parsed);
   free(word);
   if (f) (void)fclose(f);
 }

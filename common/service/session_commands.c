@@ -29,11 +29,10 @@ static bool session_ids_of(const struct request *r, session_id **ids, size_t *n,
       return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s.%s' is the wrong type '%s', expected type 'object'",
                        r->name, r->name, bson_iter_key(&one), type_name(bson_iter_type(&one)));
     }
-    bson_t session;
-    iter_doc(&session, &one);
+    const bson_t *session = ITER_DOC(&one);
     *ids = arena_grow(r->op->arena, *ids, *n, &cap, sizeof **ids);
-    if (!doc_uuid(&session, "id", (*ids)[*n])) {
-      return error_set(err, doc_has(&session, "id") ? ERR_TypeMismatch : ERR_IDLFailedToParse,
+    if (!doc_uuid(session, "id", (*ids)[*n])) {
+      return error_set(err, doc_has(session, "id") ? ERR_TypeMismatch : ERR_IDLFailedToParse,
                        "BSON field '%s.%s.id' must be a UUID", r->name, r->name);
     }
     (*n)++;

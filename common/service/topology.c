@@ -13,17 +13,15 @@ void topology_bump(struct topology *t) {
 }
 
 void topology_append(const struct topology *t, bson_t *reply) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "topologyVersion", &doc);
-  BSON_APPEND_OID(&doc, "processId", &t->process);
-  BSON_APPEND_INT64(&doc, "counter", t->counter);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "topologyVersion");
+  BSON_APPEND_OID(doc, "processId", &t->process);
+  BSON_APPEND_INT64(doc, "counter", t->counter);
+  bson_append_document_end(reply, doc);
 }
 
 static bool parse(const struct request *r, bson_oid_t *process, int64_t *counter, int64_t *ms, bool *given,
                   struct error *err) {
   bson_iter_t version, wait;
-  bson_t doc;
   *given = doc_get(r->body, "topologyVersion", &version);
   bool has_wait = doc_get(r->body, "maxAwaitTimeMS", &wait);
   if (*given != has_wait)
@@ -31,9 +29,9 @@ static bool parse(const struct request *r, bson_oid_t *process, int64_t *counter
   if (!*given) return true;
   if (!BSON_ITER_HOLDS_DOCUMENT(&version))
     return error_set(err, ERR_TypeMismatch, "BSON field 'topologyVersion' is the wrong type, expected type 'object'");
-  iter_doc(&doc, &version);
+  const bson_t *doc = ITER_DOC(&version);
   bson_value_t n;
-  if (!doc_oid(&doc, "processId", process) || !doc_value(&doc, "counter", &n) || !value_is_integral(&n, counter) ||
+  if (!doc_oid(doc, "processId", process) || !doc_value(doc, "counter", &n) || !value_is_integral(&n, counter) ||
       *counter < 0)
     return error_set(err, ERR_BadValue, "'topologyVersion' needs a processId and a counter of 0 or more");
   if (!iter_is_number(&wait) || iter_i64(&wait) < 0 || iter_i64(&wait) > INT32_MAX)

@@ -292,9 +292,8 @@ bool catalog_routing_after(const struct routing *known, const bson_t *row, const
                    known->ns);
   bson_iter_t it = doc_iter(chunks);
   while (ok && bson_iter_next(&it)) {
-    bson_t doc;
-    iter_doc(&doc, &it);
-    ok = add_chunk(&l, &doc, err);
+    const bson_t *doc = ITER_DOC(&it);
+    ok = add_chunk(&l, doc, err);
   }
   r->tracked = true;
   if (ok) r->chunks = chunk_map_update(known->chunks, l.chunks, l.n, err);

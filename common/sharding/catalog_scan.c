@@ -32,14 +32,13 @@ static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *re
     bson_iter_t doc_it;
     if (strcmp(bson_iter_key(&batch), batch_name) != 0 || !bson_iter_recurse(&batch, &doc_it)) continue;
     while (bson_iter_next(&doc_it)) {
-      bson_t doc;
       if (!BSON_ITER_HOLDS_DOCUMENT(&doc_it)) {
         return error_set(err, ERR_CommandResultSchemaViolation,
                          "The config server's batch contains an element that is not a document");
       }
-      iter_doc(&doc, &doc_it);
+      const bson_t *doc = ITER_DOC(&doc_it);
       s->found = true;
-      if (!s->fn(s->ctx, &doc, err) || !op_yield_if_due(op, err)) return false;
+      if (!s->fn(s->ctx, doc, err) || !op_yield_if_due(op, err)) return false;
     }
   }
   return true;

@@ -49,14 +49,13 @@ static int zone_order(const void *a, const void *b) {
 }
 
 static bool parse_zones(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
-  bson_t zone;
   d->zones = arena_zalloc(a, bson_count_keys(list) * sizeof *d->zones);
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     struct tag_type *z = &d->zones[d->n_zones++];
-    iter_doc(&zone, &it);
-    z->tag = doc_str(&zone, "zone", NULL);
+    const bson_t *zone = ITER_DOC(&it);
+    z->tag = doc_str(zone, "zone", NULL);
     if (!z->tag) return error_set(err, ERR_BadValue, "Each of zones must be {zone, min, max}");
-    if (!parse_range(a, d->key, &zone, &z->min, &z->max, err)) return false;
+    if (!parse_range(a, d->key, zone, &z->min, &z->max, err)) return false;
   }
   qsort(d->zones, d->n_zones, sizeof *d->zones, zone_order);
   for (size_t i = 1; i < d->n_zones; i++)
@@ -90,14 +89,13 @@ static bool check_shard(const struct distribution *d, const char *name, struct e
 }
 
 static bool parse_wanted(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
-  bson_t range;
   d->wanted = arena_zalloc(a, bson_count_keys(list) * sizeof *d->wanted);
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     struct initial_chunk *w = &d->wanted[d->n_wanted++];
-    iter_doc(&range, &it);
-    w->shard = doc_str(&range, "shard", NULL);
-    bool bounded = doc_has(&range, "min") || doc_has(&range, "max");
-    if (!check_shard(d, w->shard, err) || (bounded && !parse_range(a, d->key, &range, &w->min, &w->max, err)))
+    const bson_t *range = ITER_DOC(&it);
+    w->shard = doc_str(range, "shard", NULL);
+    bool bounded = doc_has(range, "min") || doc_has(range, "max");
+    if (!check_shard(d, w->shard, err) || (bounded && !parse_range(a, d->key, range, &w->min, &w->max, err)))
       return false;
     if (bounded != has_bounds(d))
       return error_set(err, ERR_InvalidOptions, "All of shardDistribution must have bounds, or none");

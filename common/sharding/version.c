@@ -106,9 +106,8 @@ void chunk_version_append(bson_t *to, const char *name, const struct chunk_versi
       .lastmod_name = "v",
       .lastmod = htole64(chunk_version_lastmod(v)),
   };
-  bson_t doc;
-  doc_view(&doc, (const uint8_t *)&b, sizeof b);
-  BSON_APPEND_DOCUMENT(to, name, &doc);
+  const bson_t *doc = DOC_VIEW((const uint8_t *)&b, sizeof b);
+  BSON_APPEND_DOCUMENT(to, name, doc);
 }
 
 const char *chunk_version_text(struct arena *a, const struct chunk_version *v) {
@@ -133,12 +132,11 @@ bool database_version_parse(const bson_t *doc, struct database_version *out, str
 }
 
 void database_version_append(bson_t *to, const char *name, const struct database_version *v) {
-  bson_t doc;
-  bson_append_document_begin(to, name, -1, &doc);
-  doc_append_uuid(&doc, "uuid", v->uuid);
-  doc_append_ts(&doc, "timestamp", v->timestamp);
-  bson_append_int32(&doc, "lastMod", -1, v->last_mod);
-  bson_append_document_end(to, &doc);
+  bson_t *doc = DOC_BEGIN(to, name);
+  doc_append_uuid(doc, "uuid", v->uuid);
+  doc_append_ts(doc, "timestamp", v->timestamp);
+  bson_append_int32(doc, "lastMod", -1, v->last_mod);
+  bson_append_document_end(to, doc);
 }
 
 bool database_version_equal(const struct database_version *a, const struct database_version *b) {

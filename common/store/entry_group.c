@@ -16,14 +16,13 @@ bool entry_part_read(const bson_t *entry, struct entry_part *out) {
 }
 
 void entry_part_append(const struct entry_part *part, const bson_t *records, bson_t *to) {
-  bson_t field;
-  BSON_APPEND_DOCUMENT_BEGIN(to, "part", &field);
-  doc_append_ts(&field, "first", part->first);
-  doc_append_ts(&field, "previous", part->previous);
-  doc_append_num(&field, "left", part->left);
-  doc_append_num(&field, "before", part->before);
-  BSON_APPEND_ARRAY(&field, "c", records);
-  bson_append_document_end(to, &field);
+  bson_t *field = DOC_BEGIN(to, "part");
+  doc_append_ts(field, "first", part->first);
+  doc_append_ts(field, "previous", part->previous);
+  doc_append_num(field, "left", part->left);
+  doc_append_num(field, "before", part->before);
+  BSON_APPEND_ARRAY(field, "c", records);
+  bson_append_document_end(to, field);
 }
 
 void entry_part_each_record(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx) {

@@ -32,9 +32,8 @@ static struct filter_job *walk_some(struct arena *a, struct table *t, const stru
       break;
     }
     struct key bytes = column_document(t->db, s);
-    bson_t doc;
-    doc_view(&doc, bytes.data, bytes.len);
-    job = filter_job_new(a, filter, &doc, w->limit);
+    const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
+    job = filter_job_new(a, filter, doc, w->limit);
   }
   table_cursor_back(t, CURSOR_FORWARD, s);
   return job;

@@ -192,10 +192,9 @@ static void append_record(const struct session_scan *x, const struct row *r, boo
 
 // Returns 0 if the record has no time.
 static uint64_t time_of(const struct row *r) {
-  bson_t reply;
   uint64_t time;
-  doc_view(&reply, r->reply.data, r->reply.len);
-  return doc_timestamp(&reply, RECORD_TIME_FIELD, &time) ? time : 0;
+  const bson_t *reply = DOC_VIEW(r->reply.data, r->reply.len);
+  return doc_timestamp(reply, RECORD_TIME_FIELD, &time) ? time : 0;
 }
 
 static bool is_recent(const struct session_scan *x, uint64_t time) {
@@ -205,9 +204,8 @@ static bool is_recent(const struct session_scan *x, uint64_t time) {
 // A copy renews a record's session, so an old record counts as nameless. Otherwise the shards could pass it to each
 // other forever.
 static bool has_selected_name(const struct session_scan *x, const struct row *r) {
-  bson_t reply;
-  doc_view(&reply, r->reply.data, r->reply.len);
-  return is_recent(x, time_of(r)) && map_gets(x->names, doc_str(&reply, RECORD_NAME_FIELD, ""));
+  const bson_t *reply = DOC_VIEW(r->reply.data, r->reply.len);
+  return is_recent(x, time_of(r)) && map_gets(x->names, doc_str(reply, RECORD_NAME_FIELD, ""));
 }
 
 static bool is_of(const struct row *r, const uint8_t *collection) {

@@ -45,7 +45,6 @@ struct sessions {
 // Adds the current row of the query in sessions_load() to the index.
 static void load_record(struct sessions *t, sqlite3_stmt *q) {
   struct key lsid = column_key(q, 0), blob = column_key(q, 4), uuid = column_key(q, 5);
-  bson_t reply;
   if (lsid.len != 16) return;
   struct session *session = map_get(t->index.by_lsid, lsid.data, lsid.len);
   if (session)
@@ -56,8 +55,8 @@ static void load_record(struct sessions *t, sqlite3_stmt *q) {
   session->txn = sqlite3_column_int64(q, 1);
   session->wall_ms = BSON_MAX(session->wall_ms, wall_ms);
   session->highest = sqlite3_column_int(q, 3);
-  doc_view(&reply, blob.data, blob.len);
-  session_index_note(&t->index, session, doc_str(&reply, RECORD_NAME_FIELD, NULL), uuid.len == 16 ? uuid.data : NULL);
+  const bson_t *reply = DOC_VIEW(blob.data, blob.len);
+  session_index_note(&t->index, session, doc_str(reply, RECORD_NAME_FIELD, NULL), uuid.len == 16 ? uuid.data : NULL);
 }
 
 // After a step back, a release before 0.9 leaves recent sessions outside the listed minutes.
@@ -326,10 +325,9 @@ const bson_t *store_session_statement(struct store *s, struct arena *a, const ui
 uint64_t store_session_time(struct store *s, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id) {
   if (!find_record(s, lsid, txn_number, stmt_id)) return 0;
   struct key blob = column_key(s->sessions->find, 0);
-  bson_t stored;
   uint64_t time = 0;
-  doc_view(&stored, blob.data, blob.len);
-  (void)doc_timestamp(&stored, RECORD_TIME_FIELD, &time);
+  const bson_t *stored = DOC_VIEW(blob.data, blob.len);
+  (void)doc_timestamp(stored, RECORD_TIME_FIELD, &time);
   sqlite3_reset(s->sessions->find);
   return time;
 }
@@ -372,14 +370,13 @@ bool store_session_has_marker(struct store *s, const uint8_t lsid[16], int64_t t
 void session_make_marker(const uint8_t lsid[16], int64_t txn, const bson_t *reply, bson_t *out) {
   const char *ns = doc_str(reply, RECORD_NAME_FIELD, "");
   uint64_t time;
-  bson_t summary;
   doc_append_uuid(out, "l", lsid);
   BSON_APPEND_INT64(out, "t", txn);
   BSON_APPEND_INT32(out, "s", marker_id(ns));
-  BSON_APPEND_DOCUMENT_BEGIN(out, "r", &summary);
-  BSON_APPEND_UTF8(&summary, RECORD_NAME_FIELD, ns);
-  if (doc_timestamp(reply, RECORD_TIME_FIELD, &time)) doc_append_ts(&summary, RECORD_TIME_FIELD, time);
-  bson_append_document_end(out, &summary);
+  bson_t *summary = DOC_BEGIN(out, "r");
+  BSON_APPEND_UTF8(summary, RECORD_NAME_FIELD, ns);
+  if (doc_timestamp(reply, RECORD_TIME_FIELD, &time)) doc_append_ts(summary, RECORD_TIME_FIELD, time);
+  bson_append_document_end(out, summary);
 }
 
 const bson_t *session_record_marker(struct arena *a, const bson_t *record) {
@@ -391,12 +388,12 @@ const bson_t *session_record_marker(struct arena *a, const bson_t *record) {
 }
 
 const bson_t *session_record_with_name(struct arena *a, const bson_t *record, const char *ns) {
-  bson_t given, reply;
+  bson_t given;
   if (!doc_doc(record, "r", &given) || doc_has(&given, RECORD_NAME_FIELD)) return record;
   bson_t *named = DOC_WITHOUT(a, record, "r");
-  BSON_APPEND_DOCUMENT_BEGIN(named, "r", &reply);
-  bson_concat(&reply, &given);
-  BSON_APPEND_UTF8(&reply, RECORD_NAME_FIELD, ns);
-  bson_append_document_end(named, &reply);
+  bson_t *reply = DOC_BEGIN(named, "r");
+  bson_concat(reply, &given);
+  BSON_APPEND_UTF8(reply, RECORD_NAME_FIELD, ns);
+  bson_append_document_end(named, reply);
   return named;
 }

@@ -26,10 +26,9 @@ void watchers_notify(struct store_file *f, enum watched_version version, int64_t
   for (const struct store_watcher *w = f->store->watchers; w; w = w->next) {
     sqlite3_stmt *held;
     struct key bytes;
-    bson_t doc;
     if (!watches(w, f) || rid >= f->table.next_rid || !table_get(&f->table, rid, &held, &bytes)) continue;
-    doc_view(&doc, bytes.data, bytes.len);
-    w->see(w->ctx, version, rid, &doc);
+    const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
+    w->see(w->ctx, version, rid, doc);
     table_cursor_back(&f->table, CURSOR_GET, held);
   }
 }

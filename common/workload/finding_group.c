@@ -22,13 +22,12 @@ static void add_field(void *ctx, const char *path) {
 }
 
 static void add_all_fields(struct fields *f, const bson_t *shape) {
-  bson_t inner;
   for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool is_branch = !strcmp(name, "$and") || !strcmp(name, "$or") || !name[strspn(name, "0123456789")];
-    iter_doc(&inner, &it);
+    const bson_t *inner = ITER_DOC(&it);
     if (is_branch && !BSON_ITER_HOLDS_UTF8(&it))
-      add_all_fields(f, &inner);
+      add_all_fields(f, inner);
     else
       add_field(f, name);
   }

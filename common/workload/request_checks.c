@@ -33,13 +33,12 @@ static bool has_bytes(const bson_t *doc, const char *text) {
 }
 
 bool filter_has_operator(const bson_t *filter, const char *name) {
-  bson_t branch;
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), name) == 0) return true;
     if (bson_iter_key(&it)[0] != '$' || !BSON_ITER_HOLDS_ARRAY(&it)) continue;
     for (bson_iter_t each = iter_children(&it); bson_iter_next(&each);) {
-      iter_doc(&branch, &each);
-      if (filter_has_operator(&branch, name)) return true;
+      const bson_t *branch = ITER_DOC(&each);
+      if (filter_has_operator(branch, name)) return true;
     }
   }
   return false;
@@ -129,11 +128,10 @@ static bool check_map_reduce(const struct subject *x, struct error *err) {
 // Returns true if the filter has an $elemMatch, or an empty document or list. MongoDB rewrites such a filter before it
 // looks for indexes, so its verdict cannot be predicted.
 static bool may_be_rewritten(const bson_t *filter) {
-  bson_t part;
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it)) continue;
-    iter_doc(&part, &it);
-    if (!strcmp(bson_iter_key(&it), "$elemMatch") || may_be_rewritten(&part)) return true;
+    const bson_t *part = ITER_DOC(&it);
+    if (!strcmp(bson_iter_key(&it), "$elemMatch") || may_be_rewritten(part)) return true;
   }
   return bson_empty(filter);
 }
@@ -191,11 +189,11 @@ static bool check_branches(const struct subject *x, const struct statement *s, c
 // A valid filter has at most one $text, so the search follows only the first condition that contains it.
 static bool check_text_in_or(const struct subject *x, const struct statement *s, const bson_t *filter,
                              struct error *err) {
-  bson_t list, condition;
+  bson_t list;
   bson_iter_t it;
   for (bool more = doc_doc(filter, "$and", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
-    iter_doc(&condition, &it);
-    if (filter_has_operator(&condition, "$text")) return check_text_in_or(x, s, &condition, err);
+    const bson_t *condition = ITER_DOC(&it);
+    if (filter_has_operator(condition, "$text")) return check_text_in_or(x, s, condition, err);
   }
   return !doc_doc(filter, "$or", &list) || check_branches(x, s, &list, err);
 }
@@ -260,13 +258,12 @@ static bool names_event(struct stream_place token, const struct stream_place *ev
 // Compares the events of a batch with a token. Returns a negative number while the stream has not passed the token's
 // time, 0 if it has the token's event, and a positive number otherwise.
 static int compare_batch(struct arena *a, const bson_t *cursor, const struct stream_place *token) {
-  bson_t event;
   struct stream_place at;
   struct error ignored;
   const bson_t *batch = part_at(a, cursor, doc_has(cursor, "firstBatch") ? "firstBatch" : "nextBatch");
   for (bson_iter_t it = doc_iter(batch); bson_iter_next(&it);) {
-    iter_doc(&event, &it);
-    if (!place_of_token(a, part_at(a, &event, "_id"), &at, &ignored) || names_event(*token, &at)) return 0;
+    const bson_t *event = ITER_DOC(&it);
+    if (!place_of_token(a, part_at(a, event, "_id"), &at, &ignored) || names_event(*token, &at)) return 0;
     if (at.ts > token->ts) return 1;
   }
   return place_of_token(a, part_at(a, cursor, "postBatchResumeToken"), &at, &ignored) && at.ts > token->ts ? 1 : -1;

@@ -37,10 +37,9 @@ static enum bound operator_bound(const bson_iter_t *it) {
   if (strcmp(name, "$eq") == 0 || strcmp(name, "$regex") == 0) return placeholder_bound(text_of(it));
   if (is_comparison(name)) return placeholder_bound(text_of(it)) == BOUND_VALUE ? BOUND_RANGE : BOUND_NONE;
   if (!in && strcmp(name, "$all") != 0) return BOUND_NONE;
-  bson_t list;
-  iter_doc(&list, it);
-  enum bound first = placeholder_bound(doc_str(&list, "0", "?")); // an empty list counts as one value
-  return in && first == BOUND_VALUE && doc_has(&list, "1") ? BOUND_VALUES : first;
+  const bson_t *list = ITER_DOC(it);
+  enum bound first = placeholder_bound(doc_str(list, "0", "?")); // an empty list counts as one value
+  return in && first == BOUND_VALUE && doc_has(list, "1") ? BOUND_VALUES : first;
 }
 
 // --- $expr ---
@@ -61,10 +60,9 @@ static const bson_t *implied_shape(struct arena *a, bson_iter_t *it) {
 // --- $text ---
 
 bool shape_searches_text(const bson_t *shape) {
-  bson_t inner;
   for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
-    iter_doc(&inner, &it);
-    if (strcmp(bson_iter_key(&it), "$text") == 0 || shape_searches_text(&inner)) return true;
+    const bson_t *inner = ITER_DOC(&it);
+    if (strcmp(bson_iter_key(&it), "$text") == 0 || shape_searches_text(inner)) return true;
   }
   return false;
 }
@@ -108,22 +106,20 @@ static void add_condition(struct example *x, const char *path, enum bound bound,
 // condition is its own example, because the placeholder counts as true.
 static bool only_tests_existence(const bson_iter_t *it) {
   const char *name = bson_iter_key(it);
-  bson_t inner;
   bson_iter_t only;
   if (name[0] == '$' && strcmp(name, "$not") != 0 && strcmp(name, "$nor") != 0) return !strcmp(name, "$exists");
-  iter_doc(&inner, it);
-  return bson_count_keys(&inner) == 1 && bson_iter_init(&only, &inner) && bson_iter_next(&only) &&
+  const bson_t *inner = ITER_DOC(it);
+  return bson_count_keys(inner) == 1 && bson_iter_init(&only, inner) && bson_iter_next(&only) &&
          only_tests_existence(&only);
 }
 
 // Returns whether the condition is $alwaysFalse, or requires a value from an empty list.
 static bool matches_nothing(const bson_iter_t *it) {
   const char *name = bson_iter_key(it);
-  bson_t inner;
-  iter_doc(&inner, it);
-  if (!strcmp(name, "$in") || !strcmp(name, "$all")) return bson_empty(&inner);
+  const bson_t *inner = ITER_DOC(it);
+  if (!strcmp(name, "$in") || !strcmp(name, "$all")) return bson_empty(inner);
   if (name[0] == '$' && strcmp(name, "$elemMatch") != 0) return !strcmp(name, "$alwaysFalse");
-  for (bson_iter_t each = doc_iter(&inner); bson_iter_next(&each);) {
+  for (bson_iter_t each = doc_iter(inner); bson_iter_next(&each);) {
     if (matches_nothing(&each)) return true;
   }
   return false;
@@ -131,15 +127,14 @@ static bool matches_nothing(const bson_iter_t *it) {
 
 static void add_field(struct example *x, const bson_iter_t *it, unsigned position, bson_t *out) {
   const char *path = bson_iter_key(it);
-  bson_t operators, copy;
-  iter_doc(&operators, it);
+  const bson_t *operators = ITER_DOC(it);
   add_condition(x, path, placeholder_bound(text_of(it)), position, out);
-  for (bson_iter_t each = doc_iter(&operators); bson_iter_next(&each);) {
+  for (bson_iter_t each = doc_iter(operators); bson_iter_next(&each);) {
     add_condition(x, path, operator_bound(&each), position, out);
     if (!doc_has(x->key->pattern, path) || !only_tests_existence(&each) || x->conditions++ >= MOST_CONDITIONS) continue;
-    bson_append_document_begin(out, path, -1, &copy);
-    doc_append_iter(&copy, NULL, &each);
-    bson_append_document_end(out, &copy);
+    bson_t *copy = DOC_BEGIN(out, path);
+    doc_append_iter(copy, NULL, &each);
+    bson_append_document_end(out, copy);
   }
 }
 
@@ -148,13 +143,12 @@ static void add_example(struct example *x, const bson_t *shape, unsigned positio
 static void add_alternatives(struct example *x, const bson_t *branches, unsigned position, bson_t *out) {
   __attribute__((cleanup(bson_destroy))) bson_t all = BSON_INITIALIZER;
   struct bson_array list = {.bson = &all};
-  bson_t branch, example;
   for (bson_iter_t it = doc_iter(branches); bson_iter_next(&it) && x->conditions < MOST_CONDITIONS / 2;) {
-    iter_doc(&branch, &it);
-    bson_array_begin_doc(&list, &example);
-    add_example(x, &branch, position | IN_ALTERNATIVE, &example);
-    bool is_empty = bson_empty(&example);
-    bson_array_end_doc(&list, &example);
+    const bson_t *branch = ITER_DOC(&it);
+    bson_t *example = BSON_ARRAY_BEGIN_DOC(&list);
+    add_example(x, branch, position | IN_ALTERNATIVE, example);
+    bool is_empty = bson_empty(example);
+    bson_array_end_doc(&list, example);
     if (is_empty) return;
   }
   if (list.n > 0) BSON_APPEND_ARRAY(out, "$or", &all);
@@ -162,20 +156,19 @@ static void add_alternatives(struct example *x, const bson_t *branches, unsigned
 
 // Appends the conditions to `out`, in which a name may occur several times.
 static void add_example(struct example *x, const bson_t *shape, unsigned position, bson_t *out) {
-  bson_t branches, branch;
   for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    iter_doc(&branches, &it);
+    const bson_t *branches = ITER_DOC(&it);
     if (!x->ignores_empty_lists && matches_nothing(&it) && x->conditions++ < MOST_CONDITIONS) {
       BSON_APPEND_INT32(out, "$alwaysFalse", 1);
     } else if (name[0] != '$') {
       add_field(x, &it, position, out);
-    } else if (!strcmp(name, "$or") && doc_has(&branches, "1")) {
-      add_alternatives(x, &branches, position, out);
+    } else if (!strcmp(name, "$or") && doc_has(branches, "1")) {
+      add_alternatives(x, branches, position, out);
     } else if (!strcmp(name, "$or") || !strcmp(name, "$and")) {
-      for (bson_iter_t each = doc_iter(&branches); bson_iter_next(&each);) {
-        iter_doc(&branch, &each);
-        add_example(x, &branch, position, out);
+      for (bson_iter_t each = doc_iter(branches); bson_iter_next(&each);) {
+        const bson_t *branch = ITER_DOC(&each);
+        add_example(x, branch, position, out);
       }
     } else if (!strcmp(name, "$expr")) {
       if (!x->searches_text) add_example(x, implied_shape(x->arena, &it), position | IN_EXPRESSION, out);
@@ -236,11 +229,11 @@ static bool is_identifying_value(const char *text) {
 }
 
 static void identify_expression(const struct visitor *v, const bson_iter_t *expression) {
-  bson_t doc, operands;
-  iter_doc(&doc, expression);
-  if (doc_doc(&doc, "$and", &operands)) {
+  bson_t operands;
+  const bson_t *doc = ITER_DOC(expression);
+  if (doc_doc(doc, "$and", &operands)) {
     for (bson_iter_t it = doc_iter(&operands); bson_iter_next(&it);) identify_expression(v, &it);
-  } else if (doc_doc(&doc, "$eq", &operands)) {
+  } else if (doc_doc(doc, "$eq", &operands)) {
     const char *left = doc_str(&operands, "0", ""), *right = doc_str(&operands, "1", "");
     const char *path = is_identifying_value(right) ? left : is_identifying_value(left) ? right : "";
     if (path[0] == '$') v->fn(v->ctx, path + 1);
@@ -248,17 +241,16 @@ static void identify_expression(const struct visitor *v, const bson_iter_t *expr
 }
 
 static void visit(const struct visitor *v, const bson_t *shape) {
-  bson_t inner, branch;
   for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    iter_doc(&inner, &it);
+    const bson_t *inner = ITER_DOC(&it);
     if (name[0] != '$') {
       report(v, name, placeholder_bound(text_of(&it)));
-      for (bson_iter_t each = doc_iter(&inner); bson_iter_next(&each);) report(v, name, operator_bound(&each));
-    } else if (!strcmp(name, "$and") || (!strcmp(name, "$or") && (v->enters_alternatives || !doc_has(&inner, "1")))) {
-      for (bson_iter_t each = doc_iter(&inner); bson_iter_next(&each);) {
-        iter_doc(&branch, &each);
-        visit(v, &branch);
+      for (bson_iter_t each = doc_iter(inner); bson_iter_next(&each);) report(v, name, operator_bound(&each));
+    } else if (!strcmp(name, "$and") || (!strcmp(name, "$or") && (v->enters_alternatives || !doc_has(inner, "1")))) {
+      for (bson_iter_t each = doc_iter(inner); bson_iter_next(&each);) {
+        const bson_t *branch = ITER_DOC(&each);
+        visit(v, branch);
       }
     } else if (!strcmp(name, "$expr") && v->identifies) {
       identify_expression(v, &it);
@@ -299,34 +291,33 @@ size_t shape_fixed_fields(const bson_t *shape, const struct shard_key *key) {
 
 // Finds the value of `x`, {$eq: x} or {$in: [x]}.
 static bool required_value(bson_iter_t *condition, bson_value_t *out) {
-  bson_t operators, list;
+  bson_t list;
   bson_iter_t first;
-  iter_doc(&operators, condition);
+  const bson_t *operators = ITER_DOC(condition);
   if (BSON_ITER_HOLDS_ARRAY(condition) || BSON_ITER_HOLDS_REGEX(condition)) return false;
-  if (!bson_iter_init(&first, &operators) || !bson_iter_next(&first) || bson_iter_key(&first)[0] != '$') {
+  if (!bson_iter_init(&first, operators) || !bson_iter_next(&first) || bson_iter_key(&first)[0] != '$') {
     *out = *bson_iter_value(condition);
     return true;
   }
-  return doc_value(&operators, "$eq", out) ||
-         (doc_doc(&operators, "$in", &list) && !doc_has(&list, "1") && doc_value(&list, "0", out));
+  return doc_value(operators, "$eq", out) ||
+         (doc_doc(operators, "$in", &list) && !doc_has(&list, "1") && doc_value(&list, "0", out));
 }
 
 bool filter_equality(const bson_t *filter, const char *path, bson_value_t *out) {
-  bson_t branches, doc;
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "$and") == 0) {
-      iter_doc(&branches, &it);
-      for (bson_iter_t each = doc_iter(&branches); bson_iter_next(&each);) {
-        iter_doc(&doc, &each);
-        if (filter_equality(&doc, path, out)) return true;
+      const bson_t *branches = ITER_DOC(&it);
+      for (bson_iter_t each = doc_iter(branches); bson_iter_next(&each);) {
+        const bson_t *doc = ITER_DOC(&each);
+        if (filter_equality(doc, path, out)) return true;
       }
     } else if (path_starts_with(path, name) && required_value(&it, out)) {
       const char *rest = path + strlen(name);
       if (*rest == '\0') return true;
       if (out->value_type != BSON_TYPE_DOCUMENT) continue;
-      doc_view(&doc, out->value.v_doc.data, out->value.v_doc.data_len);
-      if (path_get(&doc, rest + 1, out)) return true;
+      const bson_t *doc = VALUE_DOC(out);
+      if (path_get(doc, rest + 1, out)) return true;
     }
   }
   return false;

@@ -102,10 +102,9 @@ static void mark_changed(struct leading_filter *f, const char *path) {
 
 static bool depends_on_changed(const struct leading_filter *f, const bson_iter_t *condition) {
   const char *name = bson_iter_key(condition);
-  bson_t nested;
-  iter_doc(&nested, condition);
+  const bson_t *nested = ITER_DOC(condition);
   for (size_t i = 0; i < f->n_changed; i++) {
-    if (name[0] == '$' ? memmem(bson_get_data(&nested), nested.len, f->changed[i], strlen(f->changed[i])) != NULL
+    if (name[0] == '$' ? memmem(bson_get_data(nested), nested->len, f->changed[i], strlen(f->changed[i])) != NULL
                        : path_starts_with(name, f->changed[i]))
       return true;
   }
@@ -127,21 +126,20 @@ static void add_match(struct leading_filter *f, const bson_t *filter) {
 static bool pass_stage(struct leading_filter *f, const bson_iter_t *stage) {
   const char *name = bson_iter_key(stage), *text = BSON_ITER_HOLDS_UTF8(stage) ? bson_iter_utf8(stage, NULL) : NULL;
   bool project = strcmp(name, "$project") == 0;
-  bson_t spec;
-  iter_doc(&spec, stage);
+  const bson_t *spec = ITER_DOC(stage);
   if (strcmp(name, "$match") == 0) {
-    add_match(f, &spec);
+    add_match(f, spec);
   } else if (strcmp(name, "$geoNear") == 0) {
-    add_match(f, part_at(f->arena, &spec, "query"));
+    add_match(f, part_at(f->arena, spec, "query"));
     return false;
   } else if (project || strcmp(name, "$addFields") == 0 || strcmp(name, "$set") == 0) {
-    for (bson_iter_t it = doc_iter(&spec); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
       if (!project || !(iter_is_number(&it) || BSON_ITER_HOLDS_BOOL(&it))) mark_changed(f, bson_iter_key(&it));
     }
   } else if (strcmp(name, "$lookup") == 0 || strcmp(name, "$graphLookup") == 0) {
-    mark_changed(f, doc_str(&spec, "as", ""));
+    mark_changed(f, doc_str(spec, "as", ""));
   } else if (strcmp(name, "$unwind") == 0) {
-    const char *path = text != NULL ? text : doc_str(&spec, "path", "");
+    const char *path = text != NULL ? text : doc_str(spec, "path", "");
     mark_changed(f, path + (path[0] == '$'));
   } else {
     return strcmp(name, "$sort") == 0 || strcmp(name, "$unset") == 0 || strcmp(name, "$unionWith") == 0;
@@ -166,10 +164,9 @@ static void find_paging(struct arena *a, const bson_t *stages, const bson_t *sor
   bson_iter_t stage, facet;
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage);) {
     const char *name = bson_iter_key(&stage);
-    bson_t spec;
-    iter_doc(&spec, &stage);
+    const bson_t *spec = ITER_DOC(&stage);
     if (strcmp(name, "$sort") == 0) {
-      sort = doc_copy(a, &spec);
+      sort = doc_copy(a, spec);
     } else if (strcmp(name, "$skip") == 0 && iter_is_number(&stage) && iter_i64(&stage) > 0) {
       s->pages = true;
       s->sort = sort;
@@ -177,20 +174,18 @@ static void find_paging(struct arena *a, const bson_t *stages, const bson_t *sor
       s->pages = false;
       sort = NULL;
     } else if (strcmp(name, "$facet") == 0) {
-      for (bson_iter_init(&facet, &spec); !s->pages && bson_iter_next(&facet);) {
-        bson_t inner;
-        iter_doc(&inner, &facet);
-        find_paging(a, &inner, sort, s);
+      for (bson_iter_init(&facet, spec); !s->pages && bson_iter_next(&facet);) {
+        const bson_t *inner = ITER_DOC(&facet);
+        find_paging(a, inner, sort, s);
       }
     }
   }
 }
 
 static void append_stages(struct bson_array *to, const bson_t *stages) {
-  bson_t stage;
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
-    iter_doc(&stage, &it);
-    bson_array_add(to, &stage);
+    const bson_t *stage = ITER_DOC(&it);
+    bson_array_add(to, stage);
   }
 }
 
@@ -376,11 +371,10 @@ bool statement_of_write(enum write_kind kind, const char *ns, const bson_t *doc,
 }
 
 static bool walk_batch(const struct walk *w, enum write_kind kind) {
-  bson_t doc;
   bson_iter_t it = doc_iter(part_at(w->arena, w->body, write_statements_field(kind)));
   for (size_t i = 0; bson_iter_next(&it); i++) {
-    iter_doc(&doc, &it);
-    if (!statement_of_write(kind, w->command->ns, &doc, i, w->fn, w->ctx)) return false;
+    const bson_t *doc = ITER_DOC(&it);
+    if (!statement_of_write(kind, w->command->ns, doc, i, w->fn, w->ctx)) return false;
   }
   return true;
 }
@@ -439,9 +433,8 @@ static bool operator_may_change(const struct statement *s, const bson_iter_t *up
       return true;
     }
     bson_value_t assigned = *bson_iter_value(&it);
-    bson_t parent;
-    iter_doc(&parent, &it);
-    bool present = strcmp(target, path) == 0 || path_get(&parent, path + strlen(target) + 1, &assigned);
+    const bson_t *parent = ITER_DOC(&it);
+    bool present = strcmp(target, path) == 0 || path_get(parent, path + strlen(target) + 1, &assigned);
     return assignment_may_change(s, path, present ? &assigned : NULL, certain);
   }
   return false;

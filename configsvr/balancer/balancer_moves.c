@@ -72,9 +72,8 @@ static bool find_split_point(struct operation *op, struct balancer_term *term, c
   if (!view_shard_call(op, term, m->from, db, body, VIEW_CALL_TIMEOUT_MS, &reply, err)) return false;
   bson_iter_t it;
   if (!doc_doc(reply, "splitKeys", &keys) || !bson_iter_init(&it, &keys) || !bson_iter_next(&it)) return true;
-  bson_t first;
-  iter_doc(&first, &it);
-  *key = doc_copy(op->arena, &first);
+  const bson_t *first = ITER_DOC(&it);
+  *key = doc_copy(op->arena, first);
   return true;
 }
 

@@ -129,13 +129,12 @@ static void take_sizes(const struct size_query *q, size_t shard, const bson_t *r
   bson_iter_t it, stat;
   if (!bson_iter_init_find(&it, reply, "stats") || !bson_iter_recurse(&it, &stat)) return;
   while (bson_iter_next(&stat)) {
-    bson_t one;
-    iter_doc(&one, &stat);
-    const char *ns = doc_str(&one, "namespace", "");
+    const bson_t *one = ITER_DOC(&stat);
+    const char *ns = doc_str(one, "namespace", "");
     for (size_t i = 0; i < q->n; i++) {
       if (strcmp(q->list[i].type.ns, ns) != 0) continue;
-      q->list[i].sizes[shard] = doc_i64(&one, "collSize", 0);
-      take_orphans(q->arena, &q->list[i], shard, &one);
+      q->list[i].sizes[shard] = doc_i64(one, "collSize", 0);
+      take_orphans(q->arena, &q->list[i], shard, one);
     }
   }
 }

@@ -27,10 +27,9 @@ void obstacles_add(struct obstacles *o, const bson_t *row) {
 }
 
 void obstacles_add_all(struct obstacles *o, const struct obstacles *from) {
-  bson_t row;
   for (bson_iter_t it = doc_iter(from->rows.bson); bson_iter_next(&it);) {
-    iter_doc(&row, &it);
-    obstacles_add(o, &row);
+    const bson_t *row = ITER_DOC(&it);
+    obstacles_add(o, row);
   }
 }
 

@@ -18,13 +18,12 @@ bool chunk_check_generation(const struct collection_type *c, const bson_oid_t *e
 }
 
 void chunk_append_piece(bson_t *to, const char *name, const struct collection_type *coll, const struct chunk_type *c) {
-  bson_t piece;
   struct chunk_version v = version_of(coll, c->major, c->minor);
-  bson_append_document_begin(to, name, -1, &piece);
-  bson_append_document(&piece, "min", -1, c->min);
-  bson_append_document(&piece, "max", -1, c->max);
-  chunk_version_append(&piece, "lastmod", &v);
-  bson_append_document_end(to, &piece);
+  bson_t *piece = DOC_BEGIN(to, name);
+  bson_append_document(piece, "min", -1, c->min);
+  bson_append_document(piece, "max", -1, c->max);
+  chunk_version_append(piece, "lastmod", &v);
+  bson_append_document_end(to, piece);
 }
 
 bool chunk_parse_range(const bson_t *doc, struct arena *a, const bson_t **min, const bson_t **max, struct error *err) {

@@ -33,9 +33,8 @@ static bool parse_points(struct request *r, struct split *s, struct error *err) 
   s->points = arena_alloc(r->op->arena, n * sizeof *s->points);
   for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_TypeMismatch, "a split point must be a document");
-    bson_t view;
-    iter_doc(&view, &it);
-    s->points[s->n++] = doc_copy(r->op->arena, &view);
+    const bson_t *view = ITER_DOC(&it);
+    s->points[s->n++] = doc_copy(r->op->arena, view);
   }
   return true;
 }

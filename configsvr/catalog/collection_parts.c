@@ -9,10 +9,10 @@
 enum { NEW_CHUNKS_MAX = 100000 };
 
 static bool parse_chunk(struct arena *a, const bson_iter_t *it, struct new_chunk *out, struct error *err) {
-  bson_t doc, min, max;
-  iter_doc(&doc, it);
-  const char *shard = doc_str(&doc, "shard", NULL);
-  if (!shard || !doc_doc(&doc, "min", &min) || !doc_doc(&doc, "max", &max)) {
+  bson_t min, max;
+  const bson_t *doc = ITER_DOC(it);
+  const char *shard = doc_str(doc, "shard", NULL);
+  if (!shard || !doc_doc(doc, "min", &min) || !doc_doc(doc, "max", &max)) {
     return error_set(err, ERR_BadValue, "a chunk needs min, max and shard");
   }
   *out = (struct new_chunk){doc_copy(a, &min), doc_copy(a, &max), arena_strdup(a, shard)};

@@ -62,7 +62,7 @@ static bool run(struct request *r, struct key_commit *x, struct error *err) {
 // --- resharding ---
 
 static bool put_zones(struct commit *c, const struct key_commit *x, struct error *err) {
-  bson_t zones, row;
+  bson_t zones;
   struct shard_type *shards;
   size_t n;
   if (!doc_doc(x->r->body, "zones", &zones)) return true;
@@ -70,8 +70,8 @@ static bool put_zones(struct commit *c, const struct key_commit *x, struct error
   for (bson_iter_t it = doc_iter(&zones); bson_iter_next(&it);) {
     struct tag_type zone;
     size_t i = 0;
-    iter_doc(&row, &it);
-    if (!tag_type_parse(c->arena, &row, &zone, err)) return false;
+    const bson_t *row = ITER_DOC(&it);
+    if (!tag_type_parse(c->arena, row, &zone, err)) return false;
     while (i < n && !tags_name_zone(shards[i].tags, zone.tag)) i++;
     if (i == n) return error_set(err, ERR_ZoneNotFound, "zone %s does not exist any more", zone.tag);
     zone.id = NULL;

@@ -64,12 +64,11 @@ static bool fits(const bson_iter_t *it, enum kind kind, const char **why) {
   case BOOLEAN_OR_OBJECT: *why = "must be true, false or a write concern"; return object || BSON_ITER_HOLDS_BOOL(it);
   case OBJECT: *why = "must be an object"; return object;
   case WINDOW: {
-    bson_t window;
     int start, stop;
     *why = "needs start and stop as \"hh:mm\", which differ";
     if (!object) return false;
-    iter_doc(&window, it);
-    return parse_window(&window, &start, &stop);
+    const bson_t *window = ITER_DOC(it);
+    return parse_window(window, &start, &stop);
   }
   default: return true;
   }
@@ -109,10 +108,9 @@ static bool read_balancer(const bson_t *doc, struct balancer_settings *out, stru
   out->wait_for_delete = doc_bool(doc, "_waitForDelete", false);
   (void)doc_value(doc, "_secondaryThrottle", &out->secondary_throttle);
   if (!doc_get(doc, "activeWindow", &it)) return true;
-  bson_t window;
-  iter_doc(&window, &it);
+  const bson_t *window = ITER_DOC(&it);
   out->has_window = true;
-  return parse_window(&window, &out->start_minute, &out->stop_minute) ||
+  return parse_window(window, &out->start_minute, &out->stop_minute) ||
          error_set(err, ERR_BadValue, "The balancer's activeWindow needs start and stop as \"hh:mm\", which differ");
 }
 

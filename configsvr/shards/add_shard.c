@@ -118,9 +118,8 @@ static bool find_databases(struct operation *op, struct config_server *cs, struc
   if (!doc_doc(reply, "databases", &array)) return true;
   x->databases = arena_alloc(op->arena, bson_count_keys(&array) * sizeof *x->databases);
   for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
-    bson_t entry;
-    iter_doc(&entry, &it);
-    const char *name = doc_str(&entry, "name", "");
+    const bson_t *entry = ITER_DOC(&it);
+    const char *name = doc_str(entry, "name", "");
     if (strcmp(name, "admin") == 0 || strcmp(name, "local") == 0 || strcmp(name, "config") == 0) continue;
     x->databases[x->n_databases++] = arena_strdup(op->arena, name);
   }

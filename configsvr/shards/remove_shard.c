@@ -204,13 +204,12 @@ static void report(bson_t *reply, struct arena *a, const struct removal *x) {
   bson_append_utf8(reply, "msg", -1, messages[x->state], -1);
   bson_append_utf8(reply, "state", -1, states[x->state], -1);
   if (x->state == ONGOING) {
-    bson_t remaining;
-    bson_append_document_begin(reply, "remaining", -1, &remaining);
-    bson_append_int64(&remaining, "chunks", -1, x->chunks - (int64_t)x->n_collections); // each is one chunk
-    bson_append_int64(&remaining, "collectionsToMove", -1, x->n_to_move);
-    bson_append_int64(&remaining, "dbs", -1, (int64_t)x->n_databases);
-    bson_append_int64(&remaining, "jumboChunks", -1, x->jumbo);
-    bson_append_document_end(reply, &remaining);
+    bson_t *remaining = DOC_BEGIN(reply, "remaining");
+    bson_append_int64(remaining, "chunks", -1, x->chunks - (int64_t)x->n_collections); // each is one chunk
+    bson_append_int64(remaining, "collectionsToMove", -1, x->n_to_move);
+    bson_append_int64(remaining, "dbs", -1, (int64_t)x->n_databases);
+    bson_append_int64(remaining, "jumboChunks", -1, x->jumbo);
+    bson_append_document_end(reply, remaining);
   } else {
     bson_append_utf8(reply, "shard", -1, x->shard, -1);
   }

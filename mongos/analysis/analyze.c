@@ -57,23 +57,21 @@ static const bson_t *counting_pipeline(const struct analysis *x) {
 
 static void append_common(const struct analysis *x, const bson_t *counts, bson_t *out) {
   struct bson_array list = {.bson = arena_bson(x->arena)};
-  bson_t group;
   for (bson_iter_t it = doc_iter(part_at(x->arena, counts, "common")); bson_iter_next(&it);) {
     bson_t *value = arena_bson(x->arena);
-    iter_doc(&group, &it);
-    bson_iter_t field = doc_iter(part_at(x->arena, &group, "_id"));
+    const bson_t *group = ITER_DOC(&it);
+    bson_iter_t field = doc_iter(part_at(x->arena, group, "_id"));
     for (size_t i = 0; i < x->key.n && bson_iter_next(&field); i++) doc_append_iter(value, x->key.paths[i], &field);
-    add_new(&list, BCON_NEW("value", BCON_DOCUMENT(value), "frequency", BCON_INT64(doc_i64(&group, "n", 0))));
+    add_new(&list, BCON_NEW("value", BCON_DOCUMENT(value), "frequency", BCON_INT64(doc_i64(group, "n", 0))));
   }
   BSON_APPEND_ARRAY(out, "mostCommonValues", list.bson);
 }
 
 // Whether an index of just these fields keeps them so.
 static bool is_unique(const struct analysis *x, const bson_t *indexes) {
-  bson_t spec;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (key_is_unique_by_index(&x->key, &spec)) return true;
+    const bson_t *spec = ITER_DOC(&it);
+    if (key_is_unique_by_index(&x->key, spec)) return true;
   }
   return false;
 }
@@ -99,17 +97,16 @@ static bool append_characteristics(const struct analysis *x, bson_t *reply, stru
     return error_set(err, ERR_IllegalOperation, "No document was sampled: choose a larger sample");
   if (doc_bool(counts, "arrays", false)) return error_set(err, ERR_BadValue, "The shard key contains an array field");
   int64_t total = doc_i64(x->stats, "count", 0);
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "keyCharacteristics", &doc);
-  BSON_APPEND_INT64(&doc, "numDocsTotal", total);
-  if (doc_bool(x->stats, "sharded", false)) BSON_APPEND_INT64(&doc, "numOrphanDocs", total - x->documents);
-  BSON_APPEND_INT64(&doc, "avgDocSizeBytes", doc_i64(x->stats, "avgObjSize", 0));
-  BSON_APPEND_INT64(&doc, "numDocsSampled", doc_i64(counts, "documents", 0));
-  BSON_APPEND_BOOL(&doc, "isUnique", is_unique(x, part_at(x->arena, indexes, "cursor.firstBatch")));
-  BSON_APPEND_INT64(&doc, "numDistinctValues", doc_i64(counts, "distinct", 0));
-  append_common(x, counts, &doc);
-  append_monotonicity(x, &doc);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "keyCharacteristics");
+  BSON_APPEND_INT64(doc, "numDocsTotal", total);
+  if (doc_bool(x->stats, "sharded", false)) BSON_APPEND_INT64(doc, "numOrphanDocs", total - x->documents);
+  BSON_APPEND_INT64(doc, "avgDocSizeBytes", doc_i64(x->stats, "avgObjSize", 0));
+  BSON_APPEND_INT64(doc, "numDocsSampled", doc_i64(counts, "documents", 0));
+  BSON_APPEND_BOOL(doc, "isUnique", is_unique(x, part_at(x->arena, indexes, "cursor.firstBatch")));
+  BSON_APPEND_INT64(doc, "numDistinctValues", doc_i64(counts, "distinct", 0));
+  append_common(x, counts, doc);
+  append_monotonicity(x, doc);
+  bson_append_document_end(reply, doc);
   return true;
 }
 
@@ -127,13 +124,12 @@ static bool check_options(const bson_t *body, struct error *err) {
 }
 
 static bool count_documents(struct analysis *x, struct error *err) {
-  bson_t shard;
   x->stats = ask(x, BCON_NEW("collStats", BCON_UTF8(x->collection.coll)), err);
   if (!x->stats) return false;
   x->documents = doc_i64(x->stats, "count", 0);
   for (bson_iter_t it = doc_iter(part_at(x->arena, x->stats, "shards")); bson_iter_next(&it);) {
-    iter_doc(&shard, &it);
-    x->documents -= doc_i64(&shard, "numOrphanDocs", 0);
+    const bson_t *shard = ITER_DOC(&it);
+    x->documents -= doc_i64(shard, "numOrphanDocs", 0);
   }
   return x->documents > 0 || error_set(err, ERR_IllegalOperation, "Cannot analyze a shard key for an empty collection");
 }

@@ -28,14 +28,13 @@ struct sampling {
 static bool add_keys(struct operation *op, struct sampling *j, size_t shard, const bson_t *reply, struct error *err) {
   struct arena *a = op->arena;
   struct key_sample *s = j->out;
-  bson_t doc;
   for (bson_iter_t it = doc_iter(part_at(a, reply, "cursor.firstBatch")); bson_iter_next(&it);) {
     const bson_t *value;
-    iter_doc(&doc, &it);
-    if (!shard_key_of_document(j->key, a, &doc, &value, err))
-      return error_set(err, ERR_BadValue, "The shard key contains an array field: %s", doc_text(a, &doc));
+    const bson_t *doc = ITER_DOC(&it);
+    if (!shard_key_of_document(j->key, a, doc, &value, err))
+      return error_set(err, ERR_BadValue, "The shard key contains an array field: %s", doc_text(a, doc));
     s->keys = arena_grow(a, s->keys, s->n, &s->cap, sizeof *s->keys);
-    s->keys[s->n++] = (struct sampled_key){value, bound_key(a, value), shard, doc_i64(&doc, "$recordId", 0)};
+    s->keys[s->n++] = (struct sampled_key){value, bound_key(a, value), shard, doc_i64(doc, "$recordId", 0)};
     if (!op_yield_if_due(op, err)) return false;
   }
   return true;

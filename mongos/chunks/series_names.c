@@ -15,11 +15,10 @@ static bool is_listed(const char *name, const char *const *list) {
 }
 
 static void append_bounds(struct arena *a, const bson_t *series, const bson_t *bounds, bson_t *to) {
-  bson_t bound;
   struct bson_array list = BSON_ARRAY_BEGIN(to, "bounds");
   for (bson_iter_t it = doc_iter(bounds); bson_iter_next(&it);) {
-    iter_doc(&bound, &it);
-    bson_array_add(&list, buckets_key_of_series(a, series, &bound));
+    const bson_t *bound = ITER_DOC(&it);
+    bson_array_add(&list, buckets_key_of_series(a, series, bound));
   }
   bson_array_end(to, &list);
 }

@@ -408,9 +408,8 @@ static bool nothing_left(const struct router_cursor *c) {
 
 static bool take_pending(struct router_cursor *c, struct batch *b) {
   if (!c->has_pending) return false;
-  bson_t doc;
-  doc_view(&doc, c->pending.data, c->pending.len);
-  batch_add(b, &doc);
+  const bson_t *doc = DOC_VIEW(c->pending.data, c->pending.len);
+  batch_add(b, doc);
   c->has_pending = false;
   return true;
 }
@@ -485,16 +484,15 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
   if (*more) ok = *more = cursor_memory_book(&c->rt->cursor_memory, &c->booked, arena_held(c->arena), err);
   if (ok && *more && c->id == 0 && !c->killed) cursor_register(c);
   if (ok) {
-    bson_t cursor, array;
     writer_end(&b.array, start);
-    doc_view(&array, b.array.data, b.array.len);
-    bson_append_document_begin(reply, "cursor", -1, &cursor);
-    bson_append_array(&cursor, first ? "firstBatch" : "nextBatch", -1, &array);
-    if (c->tail.describe) c->tail.describe(c->tail.ctx, &array, &cursor);
-    bson_append_int64(&cursor, "id", -1, *more ? c->id : 0); // 0 also when it was killed meanwhile
-    bson_append_utf8(&cursor, "ns", -1, c->ns, -1);
-    if (c->partial) bson_append_bool(&cursor, "partialResultsReturned", -1, true);
-    bson_append_document_end(reply, &cursor);
+    const bson_t *array = DOC_VIEW(b.array.data, b.array.len);
+    bson_t *cursor = DOC_BEGIN(reply, "cursor");
+    bson_append_array(cursor, first ? "firstBatch" : "nextBatch", -1, array);
+    if (c->tail.describe) c->tail.describe(c->tail.ctx, array, cursor);
+    bson_append_int64(cursor, "id", -1, *more ? c->id : 0); // 0 also when it was killed meanwhile
+    bson_append_utf8(cursor, "ns", -1, c->ns, -1);
+    if (c->partial) bson_append_bool(cursor, "partialResultsReturned", -1, true);
+    bson_append_document_end(reply, cursor);
   }
   buf_free(&b.array);
   c->op = NULL;

@@ -84,13 +84,13 @@ void router_cursor_rename(struct router *rt, const bson_t *reply, const char *ns
 
 // Returns the shard's reply with the namespace of the router's cursor, which differs if the client reads a view.
 static const bson_t *with_namespace(struct arena *a, const bson_t *answer, const char *ns) {
-  bson_t cursor, renamed;
+  bson_t cursor;
   if (!doc_doc(answer, "cursor", &cursor) || strcmp(doc_str(&cursor, "ns", ns), ns) == 0) return answer;
   bson_t *out = arena_bson(a);
-  BSON_APPEND_DOCUMENT_BEGIN(out, "cursor", &renamed);
-  bson_copy_to_excluding_noinit(&cursor, &renamed, "ns", NULL);
-  BSON_APPEND_UTF8(&renamed, "ns", ns);
-  bson_append_document_end(out, &renamed);
+  bson_t *renamed = DOC_BEGIN(out, "cursor");
+  bson_copy_to_excluding_noinit(&cursor, renamed, "ns", NULL);
+  BSON_APPEND_UTF8(renamed, "ns", ns);
+  bson_append_document_end(out, renamed);
   bson_copy_to_excluding_noinit(answer, out, "cursor", NULL);
   return out;
 }
@@ -326,16 +326,15 @@ static bool count_open(void *counts, const void *key, size_t len, void *cursor) 
 }
 
 void router_cursors_status(const struct router_cursors *all, bson_t *out) {
-  bson_t open;
   struct open_counts n = {0};
   map_each(all->by_id, count_open, &n);
   bson_append_int64(out, "timedOut", -1, all->timed_out);
   bson_append_int64(out, "totalOpened", -1, all->opened);
-  bson_append_document_begin(out, "open", -1, &open);
-  BSON_APPEND_INT64(&open, "multiTarget", n.multi_target);
-  BSON_APPEND_INT64(&open, "singleTarget", n.single_target);
-  BSON_APPEND_INT64(&open, "queuedData", n.queued_data);
-  BSON_APPEND_INT64(&open, "pinned", n.pinned);
-  bson_append_int64(&open, "total", -1, (int64_t)map_count(all->by_id));
-  bson_append_document_end(out, &open);
+  bson_t *open = DOC_BEGIN(out, "open");
+  BSON_APPEND_INT64(open, "multiTarget", n.multi_target);
+  BSON_APPEND_INT64(open, "singleTarget", n.single_target);
+  BSON_APPEND_INT64(open, "queuedData", n.queued_data);
+  BSON_APPEND_INT64(open, "pinned", n.pinned);
+  bson_append_int64(open, "total", -1, (int64_t)map_count(all->by_id));
+  bson_append_document_end(out, open);
 }

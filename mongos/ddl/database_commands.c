@@ -88,14 +88,13 @@ static bool hidden(const char *name, bool from_config) {
 static void add_databases(struct arena *a, struct database_list *list, const struct shard_call *call) {
   bool from_config = call->target.shard == NULL;
   for (bson_iter_t it = doc_children(call->reply, "databases"); bson_iter_next(&it);) {
-    bson_t entry;
-    iter_doc(&entry, &it);
-    const char *name = doc_str(&entry, "name", "");
+    const bson_t *entry = ITER_DOC(&it);
+    const char *name = doc_str(entry, "name", "");
     if (hidden(name, from_config)) continue;
     // The config servers' other databases are not the cluster's.
     if (from_config && strcmp(name, "admin") != 0 && strcmp(name, "config") != 0) continue;
     struct database_size *d = size_of(a, list, name);
-    int64_t bytes = doc_i64(&entry, "sizeOnDisk", 0);
+    int64_t bytes = doc_i64(entry, "sizeOnDisk", 0);
     d->bytes += bytes;
     bson_append_int64(d->shards, from_config ? "config" : call->target.shard, -1, bytes);
   }

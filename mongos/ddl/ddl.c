@@ -140,18 +140,17 @@ static const char *raw_name(struct operation *op, struct router *rt, const struc
 
 static void append_raw(struct operation *op, struct router *rt, const struct shard_call *calls, size_t n,
                        bson_t *reply) {
-  bson_t raw, one;
-  bson_append_document_begin(reply, "raw", -1, &raw);
+  bson_t *raw = DOC_BEGIN(reply, "raw");
   for (int failed = 0; failed < 2; failed++) { // successes first
     for (size_t i = 0; i < n; i++) {
       if (calls[i].reply == NULL || calls[i].ok == (failed == 1)) continue;
-      bson_append_document_begin(&raw, raw_name(op, rt, &calls[i]), -1, &one);
-      forward_reply(&one, calls[i].reply);
-      bson_append_double(&one, "ok", -1, calls[i].ok ? 1 : 0);
-      bson_append_document_end(&raw, &one);
+      bson_t *one = DOC_BEGIN(raw, raw_name(op, rt, &calls[i]));
+      forward_reply(one, calls[i].reply);
+      bson_append_double(one, "ok", -1, calls[i].ok ? 1 : 0);
+      bson_append_document_end(raw, one);
     }
   }
-  bson_append_document_end(reply, &raw);
+  bson_append_document_end(reply, raw);
 }
 
 static void append_failure(const struct error *e, bson_t *reply) {
@@ -190,15 +189,15 @@ static size_t with_primary(struct arena *a, const struct placement *p, struct ta
 
 // What the shards have answered to the primary shard, as if they had been called from here.
 static size_t read_answers(struct arena *a, const bson_t *reply, struct shard_call **calls) {
-  bson_t answers, one;
+  bson_t answers;
   size_t n = 0;
   if (!doc_doc(reply, "answers", &answers)) return 0;
   *calls = arena_zalloc(a, (bson_count_keys(&answers) + 1) * sizeof **calls);
   for (bson_iter_t it = doc_iter(&answers); bson_iter_next(&it); n++) {
     struct shard_call *call = &(*calls)[n];
     call->target = target_unversioned(bson_iter_key(&it));
-    iter_doc(&one, &it);
-    call->reply = doc_copy(a, &one);
+    const bson_t *one = ITER_DOC(&it);
+    call->reply = doc_copy(a, one);
     call->ok = reply_check(call->reply, a, &call->err);
   }
   return n;

@@ -14,10 +14,10 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
   if (!placement_sharded(p) || !doc_doc(b->r->body, "indexes", &indexes) || !bson_iter_init(&it, &indexes)) return true;
   const struct shard_key *k = placement_key(p);
   while (bson_iter_next(&it)) {
-    bson_t spec, key;
-    iter_doc(&spec, &it);
-    if (!doc_doc(&spec, "key", &key)) continue; // the shard says what is wrong with it
-    bool unique = doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false);
+    bson_t key;
+    const bson_t *spec = ITER_DOC(&it);
+    if (!doc_doc(spec, "key", &key)) continue; // the shard says what is wrong with it
+    bool unique = doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false);
     if (!unique || shard_key_allows_unique(k, &key)) continue;
     struct arena *a = b->r->op->arena;
     return error_set(err, ERR_CannotCreateIndex,

@@ -31,18 +31,17 @@ static const bson_t *question(struct arena *a, const bson_t *options) {
 
 // A shard's document under the cluster's names.
 static void append_row(struct arena *a, const char *shard, const bson_iter_t *row, struct bson_array *array) {
-  bson_t doc;
-  bson_array_begin_doc(array, &doc);
-  BSON_APPEND_UTF8(&doc, "shard", shard);
+  bson_t *doc = BSON_ARRAY_BEGIN_DOC(array);
+  BSON_APPEND_UTF8(doc, "shard", shard);
   for (bson_iter_t it = iter_children(row); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!strcmp(name, "opid")) {
-      BSON_APPEND_UTF8(&doc, name, arena_printf(a, "%s:%lld", shard, (long long)iter_i64(&it)));
+      BSON_APPEND_UTF8(doc, name, arena_printf(a, "%s:%lld", shard, (long long)iter_i64(&it)));
     } else {
-      doc_append_iter(&doc, strcmp(name, "client") ? NULL : "client_s", &it);
+      doc_append_iter(doc, strcmp(name, "client") ? NULL : "client_s", &it);
     }
   }
-  bson_array_end_doc(array, &doc);
+  bson_array_end_doc(array, doc);
 }
 
 static bool append_rows(struct arena *a, const struct shard_call *call, struct bson_array *array, struct error *err) {

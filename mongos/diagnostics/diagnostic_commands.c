@@ -28,11 +28,10 @@ static bool run_profile(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *err) {
-  bson_t sets;
   conn_pool_stats_append(router_of(r)->remotes, reply);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "replicaSets", &sets);
-  shard_registry_append_status(router_of(r)->shards, &sets);
-  bson_append_document_end(reply, &sets);
+  bson_t *sets = DOC_BEGIN(reply, "replicaSets");
+  shard_registry_append_status(router_of(r)->shards, sets);
+  bson_append_document_end(reply, sets);
   return true;
 }
 

@@ -39,16 +39,15 @@ static bool ask(struct operation *op, struct router *rt, const char *shard, cons
   struct replica_set *set = shard ? shard_registry_get(op, rt->shards, shard, err) : rt->config;
   const char *name = set ? arena_strdup(op->arena, replica_set_string(set)) : NULL;
   const bson_t *reply;
-  bson_t part;
   if (!set || !(replica_set_call_primary(op, set, "admin", body, 0, false, &reply, err) ||
                 (found_no_lock(body, err) && unlock_former_primary(op, rt, name, &reply)))) {
     call_error_for_client(err, shard);
     return false;
   }
-  BSON_APPEND_DOCUMENT_BEGIN(raw, name, &part);
-  forward_reply(&part, reply);
-  BSON_APPEND_DOUBLE(&part, "ok", 1);
-  bson_append_document_end(raw, &part);
+  bson_t *part = DOC_BEGIN(raw, name);
+  forward_reply(part, reply);
+  BSON_APPEND_DOUBLE(part, "ok", 1);
+  bson_append_document_end(raw, part);
   return true;
 }
 
@@ -134,15 +133,14 @@ static void add_finding(struct arena *a, struct findings *f, const bson_t *doc) 
 static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {
   static const char *const own[] = {"cursor", "$readPreference", NULL};
   const bson_t *reply;
-  bson_t doc;
   if (database_is_on_config(db)) return true; // nothing of it is on shards
   if (!primary_call(r, db, NULL, false, forward_renamed(r, "_shardsvrCheckMetadataConsistency", NULL, own), &reply,
                     err))
     return false;
   if (!reply) return strcmp(db, r->db) != 0 || error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
   for (bson_iter_t it = doc_children(reply, "inconsistencies"); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    add_finding(r->op->arena, f, &doc);
+    const bson_t *doc = ITER_DOC(&it);
+    add_finding(r->op->arena, f, doc);
   }
   return true;
 }
@@ -217,11 +215,10 @@ static bool run_get_parameter(struct request *r, bson_t *reply, struct error *er
 
 static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
-  bson_t given;
   if (!cluster_parameter_set(rt->dispatcher, r, rt->clock.time, err)) return false;
-  iter_doc(&given, &r->first);
+  const bson_t *given = ITER_DOC(&r->first);
   catalog_log_change(r->op, rt->config, rt->host_port, "config", "setClusterParameter.end",
-                     "config." CLUSTER_PARAMETERS, &given);
+                     "config." CLUSTER_PARAMETERS, given);
   cluster_parameters_load(r->op, rt);
   return true;
 }

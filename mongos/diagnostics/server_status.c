@@ -22,10 +22,9 @@ static const char *const width_names[TARGETED_WIDTHS] = {"allShards", "manyShard
 
 static void append_opcounters(struct router *rt, bson_t *reply) {
   static const char *const names[OPCOUNTERS] = {"insert", "query", "update", "delete", "getmore", "command"};
-  bson_t doc;
-  bson_append_document_begin(reply, "opcounters", -1, &doc);
-  for (int i = 0; i < OPCOUNTERS; i++) bson_append_int64(&doc, names[i], -1, rt->ops[i]);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "opcounters");
+  for (int i = 0; i < OPCOUNTERS; i++) bson_append_int64(doc, names[i], -1, rt->ops[i]);
+  bson_append_document_end(reply, doc);
 }
 
 static void append_memory(bson_t *reply) {
@@ -37,31 +36,30 @@ static void append_memory(bson_t *reply) {
     fclose(f);
   }
   long page = sysconf(_SC_PAGESIZE);
-  bson_t doc;
-  bson_append_document_begin(reply, "mem", -1, &doc);
-  bson_append_int32(&doc, "bits", -1, 64);
-  doc_append_num(&doc, "resident", resident * page / MEGABYTE);
-  doc_append_num(&doc, "virtual", pages * page / MEGABYTE);
-  bson_append_bool(&doc, "supported", -1, true);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "mem");
+  bson_append_int32(doc, "bits", -1, 64);
+  doc_append_num(doc, "resident", resident * page / MEGABYTE);
+  doc_append_num(doc, "virtual", pages * page / MEGABYTE);
+  bson_append_bool(doc, "supported", -1, true);
+  bson_append_document_end(reply, doc);
 }
 
 static void append_metrics(struct router *rt, bson_t *reply) {
-  bson_t metrics, part;
-  bson_append_document_begin(reply, "metrics", -1, &metrics);
-  bson_append_document_begin(&metrics, "commands", -1, &part);
+  bson_t part;
+  bson_t *metrics = DOC_BEGIN(reply, "metrics");
+  bson_append_document_begin(metrics, "commands", -1, &part);
   dispatcher_metrics(rt->dispatcher, &part);
-  bson_append_document_end(&metrics, &part);
-  bson_append_document_begin(&metrics, "cursor", -1, &part);
+  bson_append_document_end(metrics, &part);
+  bson_append_document_begin(metrics, "cursor", -1, &part);
   router_cursors_status(rt->cursors, &part);
-  bson_append_document_end(&metrics, &part);
-  write_counts_append(&metrics);
-  profile_append_metrics(dispatcher_profile(rt->dispatcher), &metrics);
-  bson_append_document_end(reply, &metrics);
+  bson_append_document_end(metrics, &part);
+  write_counts_append(metrics);
+  profile_append_metrics(dispatcher_profile(rt->dispatcher), metrics);
+  bson_append_document_end(reply, metrics);
 }
 
 static void append_sharding(struct router *rt, bson_t *reply) {
-  bson_t doc, part, family;
+  bson_t doc, part;
   bson_append_document_begin(reply, "sharding", -1, &doc);
   bson_append_utf8(&doc, "configsvrConnectionString", -1, replica_set_string(rt->config), -1);
   if (rt->chunk_bytes) BSON_APPEND_INT64(&doc, "maxChunkSizeInBytes", rt->chunk_bytes);
@@ -69,9 +67,9 @@ static void append_sharding(struct router *rt, bson_t *reply) {
   bson_append_document_begin(reply, "shardingStatistics", -1, &doc);
   bson_append_document_begin(&doc, "numHostsTargeted", -1, &part);
   for (int f = 0; f < TARGETED_FAMILIES; f++) {
-    bson_append_document_begin(&part, family_names[f], -1, &family);
-    for (int w = 0; w < TARGETED_WIDTHS; w++) doc_append_num(&family, width_names[w], rt->targeted[f][w]);
-    bson_append_document_end(&part, &family);
+    bson_t *family = DOC_BEGIN(&part, family_names[f]);
+    for (int w = 0; w < TARGETED_WIDTHS; w++) doc_append_num(family, width_names[w], rt->targeted[f][w]);
+    bson_append_document_end(&part, family);
   }
   bson_append_document_end(&doc, &part);
   bson_append_document_begin(&doc, "catalogCache", -1, &part);
@@ -82,10 +80,9 @@ static void append_sharding(struct router *rt, bson_t *reply) {
 }
 
 static void append_transactions(struct router *rt, bson_t *reply) {
-  bson_t doc;
-  bson_append_document_begin(reply, "transactions", -1, &doc);
-  router_transactions_status(rt->transactions, &doc);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "transactions");
+  router_transactions_status(rt->transactions, doc);
+  bson_append_document_end(reply, doc);
 }
 
 bool run_server_status(struct request *r, bson_t *reply, struct error *err) {

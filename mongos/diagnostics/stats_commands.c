@@ -32,11 +32,10 @@ static const char *name_of(const struct shard_call *c) {
 }
 
 static void append_shard_reply(bson_t *to, const char *name, const bson_t *reply) {
-  bson_t one;
-  BSON_APPEND_DOCUMENT_BEGIN(to, name, &one);
-  forward_reply(&one, reply);
-  BSON_APPEND_DOUBLE(&one, "ok", 1);
-  bson_append_document_end(to, &one);
+  bson_t *one = DOC_BEGIN(to, name);
+  forward_reply(one, reply);
+  BSON_APPEND_DOUBLE(one, "ok", 1);
+  bson_append_document_end(to, one);
 }
 
 // --- collStats ---
@@ -59,19 +58,19 @@ static bool is_merged(const char *field) {
 }
 
 static void add_index_sizes(bson_t *to, const struct shard_call *calls, size_t n, int64_t scale) {
-  bson_t sizes, first, one;
+  bson_t first, one;
   bson_iter_t it;
-  bson_append_document_begin(to, "indexSizes", -1, &sizes);
+  bson_t *sizes = DOC_BEGIN(to, "indexSizes");
   if (n > 0 && doc_doc(calls[0].reply, "indexSizes", &first) && bson_iter_init(&it, &first)) {
     while (bson_iter_next(&it)) {
       int64_t sum = 0;
       for (size_t i = 0; i < n; i++) {
         if (doc_doc(calls[i].reply, "indexSizes", &one)) sum += doc_i64(&one, bson_iter_key(&it), 0);
       }
-      doc_append_num(&sizes, bson_iter_key(&it), sum / scale);
+      doc_append_num(sizes, bson_iter_key(&it), sum / scale);
     }
   }
-  bson_append_document_end(to, &sizes);
+  bson_append_document_end(to, sizes);
 }
 
 static bool is_scaled(const char *field) {
@@ -177,15 +176,14 @@ static double average_object_size(const struct shard_call *calls, size_t n) {
 static void reply_db_stats(struct request *r, const struct shard_call *calls, size_t n, int64_t scale, bson_t *reply) {
   static const char *const counts[] = {"collections", "views", "objects"};
   struct router *rt = router_of(r);
-  bson_t raw;
-  bson_append_document_begin(reply, "raw", -1, &raw);
+  bson_t *raw = DOC_BEGIN(reply, "raw");
   for (size_t i = 0; i < n; i++) {
     struct error ignored;
     const char *shard = calls[i].target.shard;
     struct replica_set *set = shard != NULL ? shard_registry_get(r->op, rt->shards, shard, &ignored) : rt->config;
-    append_shard_reply(&raw, set != NULL ? replica_set_string(set) : name_of(&calls[i]), calls[i].reply);
+    append_shard_reply(raw, set != NULL ? replica_set_string(set) : name_of(&calls[i]), calls[i].reply);
   }
-  bson_append_document_end(reply, &raw);
+  bson_append_document_end(reply, raw);
   bson_append_utf8(reply, "db", -1, r->db, -1);
   for (size_t f = 0; f < 3; f++) doc_append_num(reply, counts[f], sum_of(calls, n, counts[f]));
   BSON_APPEND_DOUBLE(reply, "avgObjSize", average_object_size(calls, n));
@@ -274,13 +272,12 @@ static bool validate_attempt(struct operation *op, struct router *rt, const stru
   }
   if (!ask_all(j, op, rt, p, &calls, &n, err)) return false;
   bool valid = true;
-  bson_t raw;
-  bson_append_document_begin(j->reply, "raw", -1, &raw);
+  bson_t *raw = DOC_BEGIN(j->reply, "raw");
   for (size_t i = 0; i < n; i++) {
     valid = valid && doc_bool(calls[i].reply, "valid", false);
-    append_shard_reply(&raw, name_of(&calls[i]), calls[i].reply);
+    append_shard_reply(raw, name_of(&calls[i]), calls[i].reply);
   }
-  bson_append_document_end(j->reply, &raw);
+  bson_append_document_end(j->reply, raw);
   if (n == 1) {
     forward_reply(j->reply, calls[0].reply);
     return true;

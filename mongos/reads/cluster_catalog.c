@@ -51,12 +51,11 @@ static void append_balancing(const struct defaults *d, const bson_t *tracked, bs
   bool enabled = !doc_bool(tracked, "noBalance", false);
   bool allowed = doc_bool(tracked, "allowMigrations", true) && doc_bool(tracked, "permitMigrations", true);
   int64_t own = doc_i64(tracked, "maxChunkSizeBytes", 0);
-  bson_t reason;
   BSON_APPEND_BOOL(row, "balancingEnabled", enabled && allowed);
-  BSON_APPEND_DOCUMENT_BEGIN(row, "balancingEnabledReason", &reason);
-  BSON_APPEND_BOOL(&reason, "enableBalancing", enabled);
-  BSON_APPEND_BOOL(&reason, "allowMigrations", allowed);
-  bson_append_document_end(row, &reason);
+  bson_t *reason = DOC_BEGIN(row, "balancingEnabledReason");
+  BSON_APPEND_BOOL(reason, "enableBalancing", enabled);
+  BSON_APPEND_BOOL(reason, "allowMigrations", allowed);
+  bson_append_document_end(row, reason);
   BSON_APPEND_BOOL(row, "autoMergingEnabled", doc_bool(tracked, "enableAutoMerge", true));
   doc_append_num(row, "chunkSize", own > 0 ? own / MEGABYTE : d->chunk_mb);
 }

@@ -27,12 +27,12 @@ static struct target *all_targets(struct arena *a, const struct placement *p, co
 
 // The storageStats of a reply's only document.
 static bool storage_stats(const bson_t *reply, bson_t *stats) {
-  bson_t cursor, batch, row;
+  bson_t cursor, batch;
   bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return false;
   if (!bson_iter_init(&it, &batch) || !bson_iter_next(&it)) return false;
-  iter_doc(&row, &it);
-  return doc_doc(&row, "storageStats", stats);
+  const bson_t *row = ITER_DOC(&it);
+  return doc_doc(row, "storageStats", stats);
 }
 
 static void add_shard(bson_t *array, uint32_t at, const char *shard, int64_t orphans, int64_t owned, double average) {

@@ -76,15 +76,14 @@ static const char *stage_of(const struct explain_job *j, size_t n) {
 
 // As a shard explains a collection that it has not.
 static void append_nothing_done(bson_t *reply) {
-  bson_t stats;
-  bson_append_document_begin(reply, "executionStats", -1, &stats);
-  bson_append_bool(&stats, "executionSuccess", -1, true);
-  bson_append_int32(&stats, "nReturned", -1, 0);
-  bson_append_int32(&stats, "executionTimeMillis", -1, 0);
-  bson_append_int32(&stats, "totalKeysExamined", -1, 0);
-  bson_append_int32(&stats, "totalDocsExamined", -1, 0);
-  BCON_APPEND(&stats, "executionStages", "{", "stage", BCON_UTF8("EOF"), "nReturned", BCON_INT32(0), "}");
-  bson_append_document_end(reply, &stats);
+  bson_t *stats = DOC_BEGIN(reply, "executionStats");
+  bson_append_bool(stats, "executionSuccess", -1, true);
+  bson_append_int32(stats, "nReturned", -1, 0);
+  bson_append_int32(stats, "executionTimeMillis", -1, 0);
+  bson_append_int32(stats, "totalKeysExamined", -1, 0);
+  bson_append_int32(stats, "totalDocsExamined", -1, 0);
+  BCON_APPEND(stats, "executionStages", "{", "stage", BCON_UTF8("EOF"), "nReturned", BCON_INT32(0), "}");
+  bson_append_document_end(reply, stats);
 }
 
 static void explain_nothing(struct explain_job *j, const struct placement *p) {

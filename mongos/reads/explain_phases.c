@@ -77,12 +77,12 @@ static const bson_t *with_filter(const struct explained_write *w, const bson_t *
 
 // `name` of `from`, with an inputStage.
 static void append_with_input(bson_t *to, const bson_t *from, const char *name, const bson_t *input) {
-  bson_t own, both;
+  bson_t own;
   if (!doc_doc(from, name, &own)) return;
-  BSON_APPEND_DOCUMENT_BEGIN(to, name, &both);
-  bson_concat(&both, &own);
-  BSON_APPEND_DOCUMENT(&both, "inputStage", input);
-  bson_append_document_end(to, &both);
+  bson_t *both = DOC_BEGIN(to, name);
+  bson_concat(both, &own);
+  BSON_APPEND_DOCUMENT(both, "inputStage", input);
+  bson_append_document_end(to, both);
 }
 
 bool explain_phases(const struct explained_write *w, bson_t *reply, struct error *err) {

@@ -35,11 +35,11 @@ static void copy_field(const bson_t *from, const char *field, bson_t *to) {
 
 static void append_planner(struct request *r, const char *stage, const struct shard_call *calls, size_t n,
                            bson_t *reply) {
-  bson_t planner, plan, shards;
-  bson_append_document_begin(reply, "queryPlanner", -1, &planner);
-  bson_append_document_begin(&planner, "winningPlan", -1, &plan);
-  bson_append_utf8(&plan, "stage", -1, stage, -1);
-  bson_append_array_begin(&plan, "shards", -1, &shards);
+  bson_t shards;
+  bson_t *planner = DOC_BEGIN(reply, "queryPlanner");
+  bson_t *plan = DOC_BEGIN(planner, "winningPlan");
+  bson_append_utf8(plan, "stage", -1, stage, -1);
+  bson_append_array_begin(plan, "shards", -1, &shards);
   for (size_t i = 0; i < n; i++) {
     bson_t shard, inner;
     begin_element(&shards, i, &shard);
@@ -50,9 +50,9 @@ static void append_planner(struct request *r, const char *stage, const struct sh
     if (doc_doc(calls[i].reply, "queryPlanner", &inner)) bson_concat(&shard, &inner);
     bson_append_document_end(&shards, &shard);
   }
-  bson_append_array_end(&plan, &shards);
-  bson_append_document_end(&planner, &plan);
-  bson_append_document_end(reply, &planner);
+  bson_append_array_end(plan, &shards);
+  bson_append_document_end(planner, plan);
+  bson_append_document_end(reply, planner);
 }
 
 struct totals {
@@ -118,28 +118,26 @@ void explain_append_query(struct request *r, const char *stage, const struct sha
   append_planner(r, stage, calls, n, reply);
   if (n == 0 || !doc_has(calls[0].reply, "executionStats")) return;
   struct totals t = add_up(calls, n);
-  bson_t stats, stages;
-  bson_append_document_begin(reply, "executionStats", -1, &stats);
-  append_totals(&stats, &t, millis);
-  bson_append_document_begin(&stats, "executionStages", -1, &stages);
-  bson_append_utf8(&stages, "stage", -1, stage, -1);
-  append_totals(&stages, &t, millis);
-  bson_append_int64(&stages, "totalChildMillis", -1, t.child_millis);
-  append_shard_stats(calls, n, &stages);
-  bson_append_document_end(&stats, &stages);
-  append_all_plans(calls, n, &stats);
-  bson_append_document_end(reply, &stats);
+  bson_t *stats = DOC_BEGIN(reply, "executionStats");
+  append_totals(stats, &t, millis);
+  bson_t *stages = DOC_BEGIN(stats, "executionStages");
+  bson_append_utf8(stages, "stage", -1, stage, -1);
+  append_totals(stages, &t, millis);
+  bson_append_int64(stages, "totalChildMillis", -1, t.child_millis);
+  append_shard_stats(calls, n, stages);
+  bson_append_document_end(stats, stages);
+  append_all_plans(calls, n, stats);
+  bson_append_document_end(reply, stats);
 }
 
 // The router's stages, behind one that stands for its reading of the shards' cursors.
 static void add_stages(struct bson_array *to, const bson_t *stages) {
   bson_iter_t field;
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
-    bson_t stage;
-    bson_array_begin_doc(to, &stage);
+    bson_t *stage = BSON_ARRAY_BEGIN_DOC(to);
     if (bson_iter_recurse(&it, &field) && bson_iter_next(&field))
-      stage_describe_spec(bson_iter_key(&field), bson_iter_value(&field), &stage);
-    bson_array_end_doc(to, &stage);
+      stage_describe_spec(bson_iter_key(&field), bson_iter_value(&field), stage);
+    bson_array_end_doc(to, stage);
   }
 }
 
@@ -148,55 +146,51 @@ static void append_split(const struct pipeline_split *split, bson_t *out) {
   add_stages(&shards, split->shards);
   bson_array_end(out, &shards);
   struct bson_array merger = BSON_ARRAY_BEGIN(out, "mergerPart");
-  bson_t stage, inside;
-  bson_array_begin_doc(&merger, &stage);
-  BSON_APPEND_DOCUMENT_BEGIN(&stage, "$mergeCursors", &inside);
-  if (split->merge_sort != NULL) BSON_APPEND_DOCUMENT(&inside, "sort", split->merge_sort);
-  bson_append_document_end(&stage, &inside);
-  bson_array_end_doc(&merger, &stage);
+  bson_t *stage = BSON_ARRAY_BEGIN_DOC(&merger);
+  bson_t *inside = DOC_BEGIN(stage, "$mergeCursors");
+  if (split->merge_sort != NULL) BSON_APPEND_DOCUMENT(inside, "sort", split->merge_sort);
+  bson_append_document_end(stage, inside);
+  bson_array_end_doc(&merger, stage);
   add_stages(&merger, split->merger);
   bson_array_end(out, &merger);
 }
 
 void explain_append_pipeline(struct request *r, const struct aggregate_plan *plan, const struct shard_call *calls,
                              size_t n, bson_t *reply) {
-  bson_t split, shards;
   if (plan != NULL) {
     bson_append_utf8(reply, "mergeType", -1, "mongos", -1);
-    bson_append_document_begin(reply, "splitPipeline", -1, &split);
-    append_split(&plan->split, &split);
-    bson_append_document_end(reply, &split);
+    bson_t *split = DOC_BEGIN(reply, "splitPipeline");
+    append_split(&plan->split, split);
+    bson_append_document_end(reply, split);
   } else {
     bson_append_null(reply, "splitPipeline", -1);
   }
-  bson_append_document_begin(reply, "shards", -1, &shards);
+  bson_t *shards = DOC_BEGIN(reply, "shards");
   for (size_t i = 0; i < n; i++) {
     static const char *const fields[] = {"explainVersion", "stages", "queryPlanner", "executionStats"};
-    bson_t shard;
-    bson_append_document_begin(&shards, name_of(&calls[i]), -1, &shard);
-    bson_append_utf8(&shard, "host", -1, calls[i].host, -1);
-    for (size_t f = 0; f < sizeof fields / sizeof *fields; f++) copy_field(calls[i].reply, fields[f], &shard);
-    bson_append_document_end(&shards, &shard);
+    bson_t *shard = DOC_BEGIN(shards, name_of(&calls[i]));
+    bson_append_utf8(shard, "host", -1, calls[i].host, -1);
+    for (size_t f = 0; f < sizeof fields / sizeof *fields; f++) copy_field(calls[i].reply, fields[f], shard);
+    bson_append_document_end(shards, shard);
   }
-  bson_append_document_end(reply, &shards);
+  bson_append_document_end(reply, shards);
 }
 
 void explain_append_common(struct request *r, const bson_t *inner, bson_t *reply) {
   struct router *rt = router_of(r);
   const char *colon = strrchr(rt->host_port, ':');
-  bson_t info, parameters, command;
-  bson_append_document_begin(reply, "serverInfo", -1, &info);
-  bson_append_utf8(&info, "host", -1, rt->host_port, (int)(colon - rt->host_port));
-  bson_append_int32(&info, "port", -1, server_port(rt->server));
-  bson_append_utf8(&info, "version", -1, shardlet_version, -1);
-  bson_append_utf8(&info, "gitVersion", -1, shardlet_own_version, -1);
-  bson_append_document_end(reply, &info);
-  bson_append_document_begin(reply, "serverParameters", -1, &parameters);
-  spill_files_describe(rt->spill_files, &parameters);
-  bson_append_document_end(reply, &parameters);
+  bson_t *info = DOC_BEGIN(reply, "serverInfo");
+  bson_append_utf8(info, "host", -1, rt->host_port, (int)(colon - rt->host_port));
+  bson_append_int32(info, "port", -1, server_port(rt->server));
+  bson_append_utf8(info, "version", -1, shardlet_version, -1);
+  bson_append_utf8(info, "gitVersion", -1, shardlet_own_version, -1);
+  bson_append_document_end(reply, info);
+  bson_t *parameters = DOC_BEGIN(reply, "serverParameters");
+  spill_files_describe(rt->spill_files, parameters);
+  bson_append_document_end(reply, parameters);
   query_stats_append_hash(r, inner, reply);
-  bson_append_document_begin(reply, "command", -1, &command);
-  bson_concat(&command, inner);
-  if (!doc_has(inner, "$db")) bson_append_utf8(&command, "$db", -1, r->db, -1);
-  bson_append_document_end(reply, &command);
+  bson_t *command = DOC_BEGIN(reply, "command");
+  bson_concat(command, inner);
+  if (!doc_has(inner, "$db")) bson_append_utf8(command, "$db", -1, r->db, -1);
+  bson_append_document_end(reply, command);
 }

@@ -31,14 +31,13 @@ static bool targets_of(struct read_job *j, struct operation *op, const struct pl
 
 static void reply_count(bson_t *reply, const struct shard_call *calls, size_t n, int64_t skip, int64_t limit) {
   int64_t total = 0;
-  bson_t shards;
-  bson_append_document_begin(reply, "shards", -1, &shards);
+  bson_t *shards = DOC_BEGIN(reply, "shards");
   for (size_t i = 0; i < n; i++) {
     int64_t part = doc_i64(calls[i].reply, "n", 0);
-    doc_append_num(&shards, calls[i].target.shard != NULL ? calls[i].target.shard : "config", part);
+    doc_append_num(shards, calls[i].target.shard != NULL ? calls[i].target.shard : "config", part);
     total += part;
   }
-  bson_append_document_end(reply, &shards);
+  bson_append_document_end(reply, shards);
   total = total > skip ? total - skip : 0;
   if (limit > 0 && total > limit) total = limit;
   doc_append_num(reply, "n", total);

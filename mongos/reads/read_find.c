@@ -65,13 +65,12 @@ bool find_window_parse(struct operation *op, const bson_t *body, struct find_win
 
 // With a sort the documents need their sort key along when a projection may take its fields away.
 static void append_projection(bson_t *to, const struct find_window *w) {
-  bson_t with_key, meta;
-  bson_append_document_begin(to, "projection", -1, &with_key);
-  if (w->has_projection) bson_concat(&with_key, &w->projection);
-  bson_append_document_begin(&with_key, "$sortKey", -1, &meta);
-  bson_append_utf8(&meta, "$meta", -1, "sortKey", -1);
-  bson_append_document_end(&with_key, &meta);
-  bson_append_document_end(to, &with_key);
+  bson_t *with_key = DOC_BEGIN(to, "projection");
+  if (w->has_projection) bson_concat(with_key, &w->projection);
+  bson_t *meta = DOC_BEGIN(with_key, "$sortKey");
+  bson_append_utf8(meta, "$meta", -1, "sortKey", -1);
+  bson_append_document_end(with_key, meta);
+  bson_append_document_end(to, with_key);
 }
 
 bson_t *find_for_shards(struct arena *a, const bson_t *body, const struct find_window *w) {

@@ -90,10 +90,9 @@ void append_majority_concern(bson_t *to, const struct request *r) {
       concern_append_limit(to, state->limit_ms);
     return;
   }
-  bson_t concern;
-  bson_append_document_begin(to, "writeConcern", -1, &concern);
-  bson_append_utf8(&concern, "w", -1, "majority", -1);
-  bson_append_int64(&concern, "wtimeout", -1, MAJORITY_WTIMEOUT_MS);
-  BSON_APPEND_UTF8(&concern, "provenance", INTERNAL_PROVENANCE);
-  bson_append_document_end(to, &concern);
+  bson_t *concern = DOC_BEGIN(to, "writeConcern");
+  bson_append_utf8(concern, "w", -1, "majority", -1);
+  bson_append_int64(concern, "wtimeout", -1, MAJORITY_WTIMEOUT_MS);
+  BSON_APPEND_UTF8(concern, "provenance", INTERNAL_PROVENANCE);
+  bson_append_document_end(to, concern);
 }

@@ -117,10 +117,9 @@ static bool plain_value(const bson_value_t *v, bool simple) {
   case BSON_TYPE_UTF8:
   case BSON_TYPE_SYMBOL: return simple;
   case BSON_TYPE_DOCUMENT: {
-    bson_t doc;
-    doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
+    const bson_t *doc = VALUE_DOC(v);
     bson_iter_t it;
-    if (!simple || !bson_iter_init(&it, &doc)) return false;
+    if (!simple || !bson_iter_init(&it, doc)) return false;
     return !bson_iter_next(&it) || bson_iter_key(&it)[0] != '$';
   }
   default: return true;

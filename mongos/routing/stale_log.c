@@ -100,13 +100,12 @@ static void record_rejection(struct operation *op, const struct request *r, cons
 
 // A shard repeats the error for each remaining statement of a batch, which counts as one rejection.
 static void check_write_errors(struct operation *op, const struct request *r, const struct shard_call *call) {
-  bson_t entry;
   for (bson_iter_t it = doc_children(call->reply, "writeErrors"); bson_iter_next(&it);) {
-    iter_doc(&entry, &it);
-    if (!error_is_stale((int32_t)doc_i64(&entry, "code", 0))) continue;
+    const bson_t *entry = ITER_DOC(&it);
+    if (!error_is_stale((int32_t)doc_i64(entry, "code", 0))) continue;
     struct error err;
     int64_t index;
-    write_error_parse(r->op->arena, &entry, &index, &err);
+    write_error_parse(r->op->arena, entry, &index, &err);
     record_rejection(op, r, call, &err);
     return;
   }

@@ -128,7 +128,7 @@ static void append_read_fields(const struct change_stream *s, bson_t *body) {
 }
 
 static void make_open_command(struct change_stream *s, const struct feed *f, bool reads, bson_t *body) {
-  bson_t pipeline, stage, spec, cursor;
+  bson_t pipeline;
   if (is_config(f))
     BSON_APPEND_UTF8(body, "aggregate", "shards");
   else if (s->spec.collection)
@@ -136,23 +136,23 @@ static void make_open_command(struct change_stream *s, const struct feed *f, boo
   else
     BSON_APPEND_INT32(body, "aggregate", 1);
   BSON_APPEND_ARRAY_BEGIN(body, "pipeline", &pipeline);
-  BSON_APPEND_DOCUMENT_BEGIN(&pipeline, "0", &stage);
-  BSON_APPEND_DOCUMENT_BEGIN(&stage, "$changeStream", &spec);
+  bson_t *stage = DOC_BEGIN(&pipeline, "0");
+  bson_t *spec = DOC_BEGIN(stage, "$changeStream");
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   if (is_config(f)) {
-    BSON_APPEND_DOCUMENT(&spec, "startAfter", place_token(a, &f->reached));
-    BSON_APPEND_UTF8(&spec, "$_shard", f->name);
+    BSON_APPEND_DOCUMENT(spec, "startAfter", place_token(a, &f->reached));
+    BSON_APPEND_UTF8(spec, "$_shard", f->name);
   } else {
-    stream_spec_for_shard(&s->spec, a, f->name, &f->reached, &spec);
-    BSON_APPEND_BOOL(&spec, "allowToRunOnConfigDB", true); // release 0.11.0 omits STREAM_ABSENT without it
-    if (f->removed != NULL) doc_append_ts(&spec, "$_memberAt", f->member_at);
+    stream_spec_for_shard(&s->spec, a, f->name, &f->reached, spec);
+    BSON_APPEND_BOOL(spec, "allowToRunOnConfigDB", true); // release 0.11.0 omits STREAM_ABSENT without it
+    if (f->removed != NULL) doc_append_ts(spec, "$_memberAt", f->member_at);
   }
-  bson_append_document_end(&stage, &spec);
-  bson_append_document_end(&pipeline, &stage);
+  bson_append_document_end(stage, spec);
+  bson_append_document_end(&pipeline, stage);
   bson_append_array_end(body, &pipeline);
-  BSON_APPEND_DOCUMENT_BEGIN(body, "cursor", &cursor);
-  if (!reads) BSON_APPEND_INT32(&cursor, "batchSize", 0);
-  bson_append_document_end(body, &cursor);
+  bson_t *cursor = DOC_BEGIN(body, "cursor");
+  if (!reads) BSON_APPEND_INT32(cursor, "batchSize", 0);
+  bson_append_document_end(body, cursor);
   append_read_fields(s, body);
 }
 

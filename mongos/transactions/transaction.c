@@ -132,16 +132,15 @@ bool transaction_can_commit(struct transaction *t, struct error *err) {
 }
 
 static void append_writers(const struct transaction *t, bson_t *body) {
-  bson_t element;
   struct bson_array list = BSON_ARRAY_BEGIN(body, "participants");
   for (size_t i = 0; i < t->n; i++) {
     const struct participant *p = &t->participants[i];
     if (!p->wrote) continue;
-    bson_array_begin_doc(&list, &element);
-    bson_append_utf8(&element, "shardId", -1, p->shard, -1);
-    bson_append_int64(&element, "statements", -1, p->statements);
-    if (p->written_mb) bson_append_int64(&element, "writtenMB", -1, p->written_mb);
-    bson_array_end_doc(&list, &element);
+    bson_t *element = BSON_ARRAY_BEGIN_DOC(&list);
+    bson_append_utf8(element, "shardId", -1, p->shard, -1);
+    bson_append_int64(element, "statements", -1, p->statements);
+    if (p->written_mb) bson_append_int64(element, "writtenMB", -1, p->written_mb);
+    bson_array_end_doc(&list, element);
   }
   bson_array_end(body, &list);
 }

@@ -295,10 +295,9 @@ static bool reports_failure(const bson_t *reply) {
 }
 
 static void append_recovery_token(const struct transaction *t, bson_t *reply) {
-  bson_t token;
-  bson_append_document_begin(reply, "recoveryToken", -1, &token);
-  if (t->recovery_shard != NULL) bson_append_utf8(&token, "recoveryShardId", -1, t->recovery_shard, -1);
-  bson_append_document_end(reply, &token);
+  bson_t *token = DOC_BEGIN(reply, "recoveryToken");
+  if (t->recovery_shard != NULL) bson_append_utf8(token, "recoveryShardId", -1, t->recovery_shard, -1);
+  bson_append_document_end(reply, token);
 }
 
 static void append_label(const struct request *r, bson_t *reply, const struct error *err) {
@@ -339,19 +338,17 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
 // --- currentOp ---
 
 static void describe(const struct transaction *t, bson_t *doc) {
-  bson_t element;
   transaction_append_parameters(doc, "parameters", t->number, t->read_concern);
   transaction_times_append(&t->times, doc);
   bson_append_int32(doc, "numParticipants", -1, (int32_t)t->n);
   struct bson_array list = BSON_ARRAY_BEGIN(doc, "participants");
   for (size_t i = 0; i < t->n; i++) {
     const struct participant *p = &t->participants[i];
-    bson_array_begin_doc(&list, &element);
-    bson_append_utf8(&element, "name", -1, p->shard, -1);
-    bson_append_bool(&element, "coordinator", -1,
-                     t->recovery_shard != NULL && strcmp(t->recovery_shard, p->shard) == 0);
-    bson_append_bool(&element, "readOnly", -1, !p->wrote);
-    bson_array_end_doc(&list, &element);
+    bson_t *element = BSON_ARRAY_BEGIN_DOC(&list);
+    bson_append_utf8(element, "name", -1, p->shard, -1);
+    bson_append_bool(element, "coordinator", -1, t->recovery_shard != NULL && strcmp(t->recovery_shard, p->shard) == 0);
+    bson_append_bool(element, "readOnly", -1, !p->wrote);
+    bson_array_end_doc(&list, element);
   }
   bson_array_end(doc, &list);
   size_t writers = transaction_writers(t);
@@ -360,11 +357,10 @@ static void describe(const struct transaction *t, bson_t *doc) {
 }
 
 void router_transaction_describe(const struct request *r, bson_t *doc) {
-  bson_t transaction;
   if (r->transaction == NULL) return;
-  bson_append_document_begin(doc, "transaction", -1, &transaction);
-  describe(r->transaction, &transaction);
-  bson_append_document_end(doc, &transaction);
+  bson_t *transaction = DOC_BEGIN(doc, "transaction");
+  describe(r->transaction, transaction);
+  bson_append_document_end(doc, transaction);
 }
 
 struct listing {

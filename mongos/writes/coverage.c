@@ -96,13 +96,12 @@ static void append_key(bson_t *to, const char *name, struct key k) {
 
 // As common/node/crud/write_batch.h has them.
 static bson_t *ranges_document(const struct selection *s) {
-  bson_t range;
   struct bson_array array = {.bson = arena_bson(s->ranges.arena)};
   for (size_t i = 0; i < s->ranges.n; i++) {
-    bson_array_begin_doc(&array, &range);
-    append_key(&range, "min", s->ranges.list[i].min);
-    if (key_compare(s->ranges.list[i].max, s->last) != 0) append_key(&range, "max", s->ranges.list[i].max);
-    bson_array_end_doc(&array, &range);
+    bson_t *range = BSON_ARRAY_BEGIN_DOC(&array);
+    append_key(range, "min", s->ranges.list[i].min);
+    if (key_compare(s->ranges.list[i].max, s->last) != 0) append_key(range, "max", s->ranges.list[i].max);
+    bson_array_end_doc(&array, range);
   }
   return array.bson;
 }
@@ -114,12 +113,11 @@ static bool same_key(const struct chunk_map *a, const struct chunk_map *b) {
 // Ranges of another key cannot be subtracted: the shard looks at each document.
 static void append_done(struct bson_array *array, struct arena *a, const struct covered *done) {
   struct selection s = {.shard = done->shard, .ranges = {.arena = a}};
-  bson_t element;
   chunk_map_all(done->map, select_own, &s);
-  bson_array_begin_doc(array, &element);
-  bson_append_document(&element, "key", -1, chunk_map_key(done->map)->pattern);
-  bson_append_array(&element, "done", -1, ranges_document(&s));
-  bson_array_end_doc(array, &element);
+  bson_t *element = BSON_ARRAY_BEGIN_DOC(array);
+  bson_append_document(element, "key", -1, chunk_map_key(done->map)->pattern);
+  bson_append_array(element, "done", -1, ranges_document(&s));
+  bson_array_end_doc(array, element);
 }
 
 static const bson_t *what_is_left(const struct coverage *c, const struct chunk_map *m, const struct selection *s) {

@@ -87,11 +87,10 @@ static bool upsert(const struct modify_job *j, const struct placement *p, const 
 }
 
 static void reply_nothing(const struct modify_job *j) {
-  bson_t last;
-  bson_append_document_begin(j->reply, "lastErrorObject", -1, &last);
-  bson_append_int32(&last, "n", -1, 0);
-  if (!doc_bool(j->r->body, "remove", false)) bson_append_bool(&last, "updatedExisting", -1, false);
-  bson_append_document_end(j->reply, &last);
+  bson_t *last = DOC_BEGIN(j->reply, "lastErrorObject");
+  bson_append_int32(last, "n", -1, 0);
+  if (!doc_bool(j->r->body, "remove", false)) bson_append_bool(last, "updatedExisting", -1, false);
+  bson_append_document_end(j->reply, last);
   bson_append_null(j->reply, "value", -1);
 }
 

@@ -88,16 +88,15 @@ static bool needs_sort_key(struct operation *op, const bson_t *find) {
 }
 
 static void append_key_projection(bson_t *body, const struct shard_key *k, bool with_sort_key) {
-  bson_t projection;
   bool has_id = false;
-  bson_append_document_begin(body, "projection", -1, &projection);
+  bson_t *projection = DOC_BEGIN(body, "projection");
   for (size_t i = 0; i < k->n; i++) {
-    bson_append_int32(&projection, k->paths[i], -1, 1);
+    bson_append_int32(projection, k->paths[i], -1, 1);
     has_id = has_id || strcmp(k->paths[i], "_id") == 0;
   }
-  if (!has_id) bson_append_int32(&projection, "_id", -1, 1);
-  if (with_sort_key) BCON_APPEND(&projection, "$sortKey", "{", "$meta", "sortKey", "}");
-  bson_append_document_end(body, &projection);
+  if (!has_id) bson_append_int32(projection, "_id", -1, 1);
+  if (with_sort_key) BCON_APPEND(projection, "$sortKey", "{", "$meta", "sortKey", "}");
+  bson_append_document_end(body, projection);
 }
 
 const bson_t *two_phase_find_command(struct arena *a, const struct placement *p, const struct filter_spec *f,
@@ -186,10 +185,9 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
 
 static void append_equalities(bson_t *to, const bson_t *key) {
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
-    bson_t eq;
-    bson_append_document_begin(to, bson_iter_key(&it), -1, &eq);
-    doc_append_value(&eq, "$eq", bson_iter_value(&it));
-    bson_append_document_end(to, &eq);
+    bson_t *eq = DOC_BEGIN(to, bson_iter_key(&it));
+    doc_append_value(eq, "$eq", bson_iter_value(&it));
+    bson_append_document_end(to, eq);
   }
 }
 
@@ -236,7 +234,6 @@ static const struct match *parse_filter(struct arena *a, const struct filter_spe
 
 static struct update *parse_update(struct arena *a, const struct filter_spec *f, const bson_value_t *update,
                                    const bson_t *array_filters, const struct match **match, struct error *err) {
-  bson_t u;
   struct match_options o;
   *match = parse_filter(a, f, &o, err);
   if (*match == NULL) return NULL;
@@ -245,9 +242,9 @@ static struct update *parse_update(struct arena *a, const struct filter_spec *f,
     (void)error_set(err, ERR_FailedToParse, "Update argument must be either an object or an array");
     return NULL;
   }
-  doc_view(&u, update->value.v_doc.data, update->value.v_doc.data_len);
+  const bson_t *u = VALUE_DOC(update);
   const struct match_options *all = update_options(a, f->options, is_array, &o, err);
-  return all != NULL ? update_parse(a, &u, is_array, array_filters, all, err) : NULL;
+  return all != NULL ? update_parse(a, u, is_array, array_filters, all, err) : NULL;
 }
 
 bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder, const char *field,

@@ -40,9 +40,8 @@ static const bson_t *base_of(struct request *r, enum write_kind kind) {
 
 static bool any_upsert(const struct write_command *w) {
   for (size_t i = 0; i < w->n; i++) {
-    bson_t statement;
-    doc_view(&statement, w->statements[i].data, w->statements[i].len);
-    if (doc_bool(&statement, "upsert", false)) return true;
+    const bson_t *statement = DOC_VIEW(w->statements[i].data, w->statements[i].len);
+    if (doc_bool(statement, "upsert", false)) return true;
   }
   return false;
 }

@@ -21,12 +21,12 @@ void write_error_parse(struct arena *a, const bson_t *entry, int64_t *index, str
 }
 
 bool write_error_first(struct arena *a, const bson_t *reply, struct error *err) {
-  bson_t list, entry;
+  bson_t list;
   bson_iter_t it;
   int64_t index;
   if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list) || !bson_iter_next(&it)) return false;
-  iter_doc(&entry, &it);
-  write_error_parse(a, &entry, &index, err);
+  const bson_t *entry = ITER_DOC(&it);
+  write_error_parse(a, entry, &index, err);
   return true;
 }
 

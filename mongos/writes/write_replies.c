@@ -31,15 +31,15 @@ static void refuse_upsert_in_transaction(const struct execution *x, struct error
 // The errors of a reply, by the child's numbers: NULL where there is none.
 static struct error **errors_by_number(struct execution *x, const struct batch_child *c, const bson_t *reply) {
   struct arena *a = x->r->op->arena;
-  bson_t list, entry;
+  bson_t list;
   bson_iter_t it;
   if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list)) return NULL;
   struct error **errors = arena_zalloc(a, c->n * sizeof *errors);
   while (bson_iter_next(&it)) {
     struct error *e = arena_zalloc(a, sizeof *e);
     int64_t index;
-    iter_doc(&entry, &it);
-    write_error_parse(a, &entry, &index, e);
+    const bson_t *entry = ITER_DOC(&it);
+    write_error_parse(a, entry, &index, e);
     refuse_upsert_in_transaction(x, e);
     if (index >= 0 && (size_t)index < c->n) errors[index] = e;
   }

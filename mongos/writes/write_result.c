@@ -29,11 +29,10 @@ static void append_cause(bson_t *causes, size_t index, const struct error *err) 
 }
 
 static bool has_cause(const struct write_error *known, int32_t code) {
-  bson_t cause;
   if (known->causes == NULL) return known->error.code == code;
   for (bson_iter_t it = doc_iter(known->causes); bson_iter_next(&it);) {
-    iter_doc(&cause, &it);
-    if (doc_i64(&cause, "code", 0) == code) return true;
+    const bson_t *cause = ITER_DOC(&it);
+    if (doc_i64(cause, "code", 0) == code) return true;
   }
   return false;
 }
@@ -74,11 +73,10 @@ void write_result_error(struct write_result *x, size_t index, const struct error
 
 static void add_upserted(struct write_result *x, const bson_t *reply, const size_t *ops, size_t n_ops) {
   for (bson_iter_t it = doc_children(reply, "upserted"); bson_iter_next(&it);) {
-    bson_t entry;
     bson_value_t id;
-    iter_doc(&entry, &it);
-    int64_t index = doc_i64(&entry, "index", -1);
-    if (index < 0 || (size_t)index >= n_ops || !doc_value(&entry, "_id", &id)) continue;
+    const bson_t *entry = ITER_DOC(&it);
+    int64_t index = doc_i64(entry, "index", -1);
+    if (index < 0 || (size_t)index >= n_ops || !doc_value(entry, "_id", &id)) continue;
     write_result_upserted(x, ops[index], &id);
   }
 }
@@ -137,12 +135,11 @@ static void append_upserted(struct write_result *x, bson_t *reply) {
   for (size_t i = 0; i < x->n_upserted; i++) {
     char text[16];
     const char *key;
-    bson_t entry;
     append_key((uint32_t)i, text, &key);
-    bson_append_document_begin(&array, key, -1, &entry);
-    bson_append_int32(&entry, "index", -1, (int32_t)x->upserted[i].index);
-    doc_append_value(&entry, "_id", &x->upserted[i].id);
-    bson_append_document_end(&array, &entry);
+    bson_t *entry = DOC_BEGIN(&array, key);
+    bson_append_int32(entry, "index", -1, (int32_t)x->upserted[i].index);
+    doc_append_value(entry, "_id", &x->upserted[i].id);
+    bson_append_document_end(&array, entry);
   }
   bson_append_array_end(reply, &array);
 }
@@ -173,15 +170,15 @@ void write_result_append_concern_error(const struct write_result *x, bson_t *rep
     buf_printf(&text, "%s%s at %s", i > 0 ? " :: and :: " : "", doc_str(e->doc, "errmsg", ""), e->shard);
   }
   char name[24];
-  bson_t doc, info;
-  bson_append_document_begin(reply, "writeConcernError", -1, &doc);
-  bson_append_int32(&doc, "code", -1, code);
-  bson_append_utf8(&doc, "codeName", -1, error_code_name(code, name), -1);
-  bson_append_utf8(&doc, "errmsg", -1, buf_str(&text), -1);
+  bson_t info;
+  bson_t *doc = DOC_BEGIN(reply, "writeConcernError");
+  bson_append_int32(doc, "code", -1, code);
+  bson_append_utf8(doc, "codeName", -1, error_code_name(code, name), -1);
+  bson_append_utf8(doc, "errmsg", -1, buf_str(&text), -1);
   if (x->n_concern_errors == 1 && doc_doc(first->doc, "errInfo", &info)) {
-    bson_append_document(&doc, "errInfo", -1, &info);
+    bson_append_document(doc, "errInfo", -1, &info);
   }
-  bson_append_document_end(reply, &doc);
+  bson_append_document_end(reply, doc);
 }
 
 static int compare_numbers(const void *a, const void *b) {

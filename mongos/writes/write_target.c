@@ -48,20 +48,19 @@ static const bson_t *as_stored(struct write_targeter *t, const bson_t *doc) {
 static bool target_insert(struct write_targeter *t, const struct write_statement *s, struct batch_targeting *out,
                           struct error *err) {
   const struct shard_key *k = placement_key(t->p);
-  bson_t doc;
   struct shard_point at;
   struct chunk chunk;
-  doc_view(&doc, s->data, s->len);
+  const bson_t *doc = DOC_VIEW(s->data, s->len);
   for (size_t i = 0; i < k->n; i++) {
-    if (strcmp(k->paths[i], "_id") == 0 && !doc_has(&doc, "_id")) {
+    if (strcmp(k->paths[i], "_id") == 0 && !doc_has(doc, "_id")) {
       return error_set(err, ERR_InvalidIdField, "Shard key includes '_id', which the document to insert does not have");
     }
   }
   bson_value_t id;
-  if (!t->p->routing->collection.unsplittable && strcmp(k->paths[0], "_id") == 0 && doc_value(&doc, "_id", &id) &&
+  if (!t->p->routing->collection.unsplittable && strcmp(k->paths[0], "_id") == 0 && doc_value(doc, "_id", &id) &&
       id.value_type == BSON_TYPE_ARRAY)
     return error_set(err, ERR_ShardKeyNotFound, "Shard key cannot contain array values or array descendants.");
-  if (!path_shard_point(t->scratch, as_stored(t, &doc), k->pattern, &at, err)) return false;
+  if (!path_shard_point(t->scratch, as_stored(t, doc), k->pattern, &at, err)) return false;
   chunk_map_find(t->p->routing->chunks, at, &chunk);
   single(t, chunk.shard, out);
   return true;
@@ -69,13 +68,12 @@ static bool target_insert(struct write_targeter *t, const struct write_statement
 
 // What each shard would refuse is refused once.
 static bool check_update(struct arena *a, const struct write_query *q, struct error *err) {
-  bson_t doc;
   if (q->update.value_type != BSON_TYPE_DOCUMENT) return true;
-  doc_view(&doc, q->update.value.v_doc.data, q->update.value.v_doc.data_len);
-  for (bson_iter_t it = doc_iter(&doc); bson_iter_next(&it);) {
+  const bson_t *doc = VALUE_DOC(&q->update);
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if ((bson_iter_key(&it)[0] == '$') == !q->replacement) continue;
     return error_set(err, ERR_UnsupportedFormat,
-                     "update document %s has mixed $operator and non-$operator style fields", doc_text(a, &doc));
+                     "update document %s has mixed $operator and non-$operator style fields", doc_text(a, doc));
   }
   return !q->multi || !q->replacement ||
          error_set(err, ERR_InvalidOptions, "Replacement-style updates cannot be {multi:true}");
@@ -83,10 +81,9 @@ static bool check_update(struct arena *a, const struct write_query *q, struct er
 
 static bool is_operator_document(const bson_value_t *update) {
   if (update->value_type != BSON_TYPE_DOCUMENT) return true; // a pipeline
-  bson_t doc;
   bson_iter_t it;
-  doc_view(&doc, update->value.v_doc.data, update->value.v_doc.data_len);
-  return bson_iter_init(&it, &doc) && bson_iter_next(&it) && bson_iter_key(&it)[0] == '$';
+  const bson_t *doc = VALUE_DOC(update);
+  return bson_iter_init(&it, doc) && bson_iter_next(&it) && bson_iter_key(&it)[0] == '$';
 }
 
 bool write_query_parse(enum write_kind kind, const struct write_statement *s, struct write_query *out,
@@ -128,10 +125,9 @@ static bool names_one_id(const struct write_query *q) {
     return false;
   if (id.value_type == BSON_TYPE_REGEX || id.value_type == BSON_TYPE_ARRAY) return false;
   if (id.value_type != BSON_TYPE_DOCUMENT) return true;
-  bson_t doc;
   bson_iter_t it;
-  doc_view(&doc, id.value.v_doc.data, id.value.v_doc.data_len);
-  return bson_iter_init(&it, &doc) && (!bson_iter_next(&it) || bson_iter_key(&it)[0] != '$');
+  const bson_t *doc = VALUE_DOC(&id);
+  return bson_iter_init(&it, doc) && (!bson_iter_next(&it) || bson_iter_key(&it)[0] != '$');
 }
 
 static bool target_query(struct write_targeter *t, const struct write_query *q, struct batch_targeting *out,

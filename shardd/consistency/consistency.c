@@ -37,7 +37,6 @@ static const bson_t *part_of(struct arena *a, const bson_t *doc, const char *nam
 // What listCollections or listIndexes answers on a shard, by name. NULL: err.
 static struct map *list(struct operation *op, const struct check *c, size_t shard, bson_t *body, struct error *err) {
   const bson_t *reply;
-  bson_t doc;
   BCON_APPEND(body, "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!peer_call(op, c->sh, c->shards.names[shard], c->r->db, body, PEER_TIMEOUT_MS, true, &reply, err)) return NULL;
   const bson_t *cursor = part_of(op->arena, reply, "cursor");
@@ -47,8 +46,8 @@ static struct map *list(struct operation *op, const struct check *c, size_t shar
   }
   struct map *by_name = map_in_arena(op->arena);
   for (bson_iter_t it = doc_iter(part_of(op->arena, cursor, "firstBatch")); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    (void)map_puts(by_name, doc_str(&doc, "name", ""), (void *)doc_copy(op->arena, &doc));
+    const bson_t *doc = ITER_DOC(&it);
+    (void)map_puts(by_name, doc_str(doc, "name", ""), (void *)doc_copy(op->arena, doc));
   }
   return by_name;
 }

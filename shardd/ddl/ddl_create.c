@@ -59,9 +59,8 @@ static void other_owners(struct arena *a, const struct shard *sh, const bson_t *
   if (!doc_doc(doc, "chunks", &chunks)) return;
   out->names = arena_alloc(a, (bson_count_keys(&chunks) + 1) * sizeof *out->names);
   for (bson_iter_t it = doc_iter(&chunks); bson_iter_next(&it);) {
-    bson_t chunk;
-    iter_doc(&chunk, &it);
-    const char *shard = doc_str(&chunk, "shard", "");
+    const bson_t *chunk = ITER_DOC(&it);
+    const char *shard = doc_str(chunk, "shard", "");
     bool known = !strcmp(shard, sh->name);
     for (size_t i = 0; i < out->n; i++) known |= !strcmp(out->names[i], shard);
     if (!known) out->names[out->n++] = arena_strdup(a, shard);

@@ -20,12 +20,12 @@ static bool is_of_ddl(const char *owner) {
 }
 
 static bool has_owner(struct arena *a, const bson_t *reply, const char *owner) {
-  bson_t cursor, batch, doc, id;
+  bson_t cursor, batch, id;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true; // not understood
   for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
     uint8_t uuid[16];
-    iter_doc(&doc, &it);
-    if (doc_uuid(&doc, "uuid", uuid) && doc_doc(&doc, "_id", &id) &&
+    const bson_t *doc = ITER_DOC(&it);
+    if (doc_uuid(doc, "uuid", uuid) && doc_doc(doc, "_id", &id) &&
         !strcmp(ddl_owner(a, doc_str(&id, "operationType", ""), uuid), owner))
       return true;
   }

@@ -42,9 +42,8 @@ void collection_plan_append(bson_t *to, const struct collection *c) {
 
 static bool is_stale(const bson_t *specs, const struct index *i) {
   for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
-    bson_t spec;
-    iter_doc(&spec, &it);
-    if (doc_compare(&spec, i->spec) == 0) return false;
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_compare(spec, i->spec) == 0) return false;
   }
   return true;
 }

@@ -134,7 +134,7 @@ static void free_set(void *set) {
 
 static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = &shard_of(r)->node;
-  bson_t records, record;
+  bson_t records;
   if (!shard_require_identity(shard_of(r), err)) return false;
   if (!doc_doc(r->body, "records", &records)) return error_set(err, ERR_NoSuchKey, "Missing required field 'records'");
   // A nearly full disk must not block a drop, which may be the way to free the space. It takes markers, which are few.
@@ -146,8 +146,8 @@ static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   struct write *w = write_begin(r->op, n->repl);
   write_of_move(w);
   for (bson_iter_t it = doc_iter(&records); bson_iter_next(&it);) {
-    iter_doc(&record, &it);
-    add_if_new(w, n->store, r->op->arena, full, added, &record);
+    const bson_t *record = ITER_DOC(&it);
+    add_if_new(w, n->store, r->op->arena, full, added, record);
     if (op_yield_due(r->op) && !(write_propose(w, err) && op_yield(r->op, err))) return false;
   }
   return write_commit(r->op, w, err);

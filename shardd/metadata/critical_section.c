@@ -106,11 +106,10 @@ void section_outcome_unknown(struct shard *sh, const char *ns, const char *owner
 
 static bool add_migration(void *rows, struct ns_metadata *n) {
   enum { MAX_REPORTED = 16 };
-  bson_t row;
   if (!n->section.owner || !strstr(n->section.reason, "moveChunk")) return true;
-  bson_array_begin_doc(rows, &row);
-  BSON_APPEND_UTF8(&row, "ns", n->ns);
-  bson_array_end_doc(rows, &row);
+  bson_t *row = BSON_ARRAY_BEGIN_DOC(rows);
+  BSON_APPEND_UTF8(row, "ns", n->ns);
+  bson_array_end_doc(rows, row);
   return ((struct bson_array *)rows)->n < MAX_REPORTED;
 }
 

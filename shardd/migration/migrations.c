@@ -117,16 +117,15 @@ void migrations_status(const struct migrations *m, bson_t *sharding) {
   const struct migration_donor *d = m->donor;
   const struct migration_recipient *r = m->recipient;
   if (!d && !r) return;
-  bson_t out, chunk;
-  BSON_APPEND_DOCUMENT_BEGIN(sharding, "migrations", &out);
-  BSON_APPEND_UTF8(&out, "source", d ? m->sh->name : r->from_shard);
-  BSON_APPEND_UTF8(&out, "destination", d ? d->request.to : m->sh->name);
-  BSON_APPEND_BOOL(&out, "isDonorShard", d != NULL);
+  bson_t *out = DOC_BEGIN(sharding, "migrations");
+  BSON_APPEND_UTF8(out, "source", d ? m->sh->name : r->from_shard);
+  BSON_APPEND_UTF8(out, "destination", d ? d->request.to : m->sh->name);
+  BSON_APPEND_BOOL(out, "isDonorShard", d != NULL);
   const bson_t *min = d ? d->doc.min : r->min, *max = d ? d->doc.max : r->max;
-  BSON_APPEND_DOCUMENT_BEGIN(&out, "chunk", &chunk);
-  if (min) BSON_APPEND_DOCUMENT(&chunk, "min", min);
-  if (max) BSON_APPEND_DOCUMENT(&chunk, "max", max);
-  bson_append_document_end(&out, &chunk);
-  BSON_APPEND_UTF8(&out, "collection", d ? d->request.ns : r->ns);
-  bson_append_document_end(sharding, &out);
+  bson_t *chunk = DOC_BEGIN(out, "chunk");
+  if (min) BSON_APPEND_DOCUMENT(chunk, "min", min);
+  if (max) BSON_APPEND_DOCUMENT(chunk, "max", max);
+  bson_append_document_end(out, chunk);
+  BSON_APPEND_UTF8(out, "collection", d ? d->request.ns : r->ns);
+  bson_append_document_end(sharding, out);
 }

@@ -51,10 +51,9 @@ bool recipient_learn_collection(struct operation *op, struct migration_recipient
 
 // The name of one of the donor's indexes that is not here; NULL = none.
 static const char *missing_index(const struct migration_recipient *r, const struct collection *c) {
-  bson_t spec;
   for (bson_iter_t it = doc_iter(r->plan->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    const char *name = doc_str(&spec, "name", "");
+    const bson_t *spec = ITER_DOC(&it);
+    const char *name = doc_str(spec, "name", "");
     size_t i = 0;
     while (i < c->n_indexes && strcmp(c->indexes[i]->name, name) != 0) i++;
     if (i == c->n_indexes) return name;

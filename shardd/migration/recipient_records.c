@@ -40,11 +40,10 @@ void records_add(struct write *w, const struct collection *c, const struct recor
 
 static void keep(struct arena *a, const bson_t *records, struct record_list *l) {
   for (bson_iter_t it = doc_iter(records); bson_iter_next(&it);) {
-    bson_t record;
-    iter_doc(&record, &it);
+    const bson_t *record = ITER_DOC(&it);
     if (l->n == l->cap) l->docs = array_grow(l->docs, &l->cap, l->n + 1, sizeof *l->docs);
-    l->docs[l->n++] = doc_copy(a, &record);
-    l->bytes += record.len;
+    l->docs[l->n++] = doc_copy(a, record);
+    l->bytes += record->len;
   }
 }
 

@@ -276,9 +276,8 @@ static bool put_document(struct writer *x, const bson_t *doc, bool may_exist, st
 
 static bool write_array(struct writer *x, const bson_t *array, bool may_exist, struct error *err) {
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
-    bson_t doc;
-    iter_doc(&doc, &it);
-    const bson_t *received = corrupt_if_requested(x->op->arena, &doc);
+    const bson_t *doc = ITER_DOC(&it);
+    const bson_t *received = corrupt_if_requested(x->op->arena, doc);
     if ((received && !put_document(x, received, may_exist, err)) || !writer_pause(x, err)) return false;
   }
   return true;
@@ -357,11 +356,10 @@ static bool delete_staged(struct writer *x, const bson_value_t *id, struct error
 
 static bool delete_array(struct writer *x, const bson_t *array, struct error *err) {
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
-    bson_t doc;
     bson_value_t id;
-    iter_doc(&doc, &it);
+    const bson_t *doc = ITER_DOC(&it);
     if (!still_staged(x, err)) return false;
-    if (!doc_value(&doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
+    if (!doc_value(doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
     if (!delete_staged(x, &id, err)) return false;
     set_displaced(x, &id, 0);
     x->n++;

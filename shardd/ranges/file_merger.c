@@ -40,17 +40,16 @@ void file_merger_applied(struct file_merger *m, const bson_t *entry) {
 }
 
 void file_merger_status(const struct file_merger *m, bson_t *reply) {
-  bson_t out;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "rangeFileMerges", &out);
-  BSON_APPEND_BOOL(&out, "running", m->running != NULL);
-  BSON_APPEND_INT64(&out, "countStarted", m->started);
-  BSON_APPEND_INT64(&out, "countDone", m->done);
-  BSON_APPEND_INT64(&out, "countAbandoned", m->abandoned);
-  BSON_APPEND_INT64(&out, "countFilesMerged", m->files);
-  BSON_APPEND_INT64(&out, "countDocsCopied", m->documents);
-  BSON_APPEND_INT64(&out, "countBytesCopied", m->bytes);
-  BSON_APPEND_INT64(&out, "totalWritesBlockedMicros", m->blocked_us);
-  bson_append_document_end(reply, &out);
+  bson_t *out = DOC_BEGIN(reply, "rangeFileMerges");
+  BSON_APPEND_BOOL(out, "running", m->running != NULL);
+  BSON_APPEND_INT64(out, "countStarted", m->started);
+  BSON_APPEND_INT64(out, "countDone", m->done);
+  BSON_APPEND_INT64(out, "countAbandoned", m->abandoned);
+  BSON_APPEND_INT64(out, "countFilesMerged", m->files);
+  BSON_APPEND_INT64(out, "countDocsCopied", m->documents);
+  BSON_APPEND_INT64(out, "countBytesCopied", m->bytes);
+  BSON_APPEND_INT64(out, "totalWritesBlockedMicros", m->blocked_us);
+  bson_append_document_end(reply, out);
 }
 
 // --- what is worth it ---

@@ -10,10 +10,9 @@ enum { GROUP_DOCUMENTS = 10000, GROUP_BYTES = 8 << 20 };
 // Returns a value under which the _id index has the document. An array is indexed by its elements.
 static bson_value_t indexed_value(const bson_value_t *id) {
   if (id->value_type != BSON_TYPE_ARRAY) return *id;
-  bson_t array;
   bson_value_t first;
-  doc_view(&array, id->value.v_doc.data, id->value.v_doc.data_len);
-  return doc_value(&array, "0", &first) ? first : (bson_value_t){.value_type = BSON_TYPE_UNDEFINED};
+  const bson_t *array = VALUE_DOC(id);
+  return doc_value(array, "0", &first) ? first : (bson_value_t){.value_type = BSON_TYPE_UNDEFINED};
 }
 
 struct id_group id_group_open(struct arena *a, struct collection *c, const bson_value_t *id, uint32_t file) {

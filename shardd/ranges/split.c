@@ -165,9 +165,8 @@ static bool already_split(struct operation *op, const struct shard *sh, const st
   struct error err = {0};
   const bson_t *from = s->min;
   for (bson_iter_t it = doc_iter(s->keys); bson_iter_next(&it);) {
-    bson_t key;
-    iter_doc(&key, &it);
-    const bson_t *to = doc_copy(op->arena, &key);
+    const bson_t *key = ITER_DOC(&it);
+    const bson_t *to = doc_copy(op->arena, key);
     if (!placement_check_is_chunk(op->arena, sh, r, from, to, &err)) return false;
     from = to;
   }

@@ -52,12 +52,11 @@ static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
   struct bson_array out = {.bson = &stats};
   struct orphan_list orphans = {.arena = r->op->arena};
   for (bson_iter_t it = doc_iter(&collections); bson_iter_next(&it);) {
-    bson_t one;
     uint8_t uuid[16];
-    iter_doc(&one, &it);
+    const bson_t *one = ITER_DOC(&it);
     bson_t *row = arena_bson(r->op->arena);
-    BSON_APPEND_UTF8(row, "namespace", doc_str(&one, "ns", ""));
-    bool has_uuid = doc_uuid(&one, "UUID", uuid);
+    BSON_APPEND_UTF8(row, "namespace", doc_str(one, "ns", ""));
+    bool has_uuid = doc_uuid(one, "UUID", uuid);
     BSON_APPEND_INT64(row, "collSize", has_uuid ? owned_size(sh, uuid) / scale : 0);
     if (has_uuid && doc_bool(r->body, "withOrphans", false)) append_orphans(sh, uuid, &orphans, row);
     bson_array_add(&out, row);

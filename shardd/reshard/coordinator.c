@@ -31,14 +31,12 @@ bool reshard_check_none_running(const struct shard *sh, const char *ns, struct e
 // --- progress ---
 
 static void append_command(const struct lead *co, const char *field, bson_t *to) {
-  bson_t command;
   bson_iter_t it;
-  BSON_APPEND_DOCUMENT_BEGIN(to, field, &command);
-  BSON_APPEND_UTF8(&command, co->command, co->r->ns);
+  bson_t *command = DOC_BEGIN(to, field);
+  BSON_APPEND_UTF8(command, co->command, co->r->ns);
   for (bool more = bson_iter_init(&it, co->r->body) && bson_iter_next(&it); more && bson_iter_next(&it);)
-    if (!known_field_is_generic(bson_iter_key(&it)) && !BSON_ITER_HOLDS_ARRAY(&it))
-      doc_append_iter(&command, NULL, &it);
-  bson_append_document_end(to, &command);
+    if (!known_field_is_generic(bson_iter_key(&it)) && !BSON_ITER_HOLDS_ARRAY(&it)) doc_append_iter(command, NULL, &it);
+  bson_append_document_end(to, command);
 }
 
 static void describe(struct operation *op, const struct lead *co, bson_t *about) {
@@ -197,20 +195,19 @@ bson_t *reshard_commit_command(struct arena *a, const struct lead *co, const cha
 
 void reshard_append_event(const struct lead *co, const char *type, const bson_t *key, const bson_t *extra,
                           bson_t *outcome) {
-  bson_t event, about, description;
-  BSON_APPEND_DOCUMENT_BEGIN(outcome, "event", &event);
-  BSON_APPEND_UTF8(&event, "shard", co->sh->name);
-  BSON_APPEND_UTF8(&event, "type", type);
-  doc_append_uuid(&event, "uuid", co->routing->collection.uuid);
-  BSON_APPEND_DOCUMENT_BEGIN(&event, "about", &about);
-  BSON_APPEND_DOCUMENT_BEGIN(&about, "operationDescription", &description);
-  if (co->copies) doc_append_uuid(&description, "reshardUUID", co->id);
-  BSON_APPEND_DOCUMENT(&description, "shardKey", key);
-  BSON_APPEND_DOCUMENT(&description, "oldShardKey", co->routing->collection.key);
-  if (extra) bson_concat(&description, extra);
-  bson_append_document_end(&about, &description);
-  bson_append_document_end(&event, &about);
-  bson_append_document_end(outcome, &event);
+  bson_t *event = DOC_BEGIN(outcome, "event");
+  BSON_APPEND_UTF8(event, "shard", co->sh->name);
+  BSON_APPEND_UTF8(event, "type", type);
+  doc_append_uuid(event, "uuid", co->routing->collection.uuid);
+  bson_t *about = DOC_BEGIN(event, "about");
+  bson_t *description = DOC_BEGIN(about, "operationDescription");
+  if (co->copies) doc_append_uuid(description, "reshardUUID", co->id);
+  BSON_APPEND_DOCUMENT(description, "shardKey", key);
+  BSON_APPEND_DOCUMENT(description, "oldShardKey", co->routing->collection.key);
+  if (extra) bson_concat(description, extra);
+  bson_append_document_end(about, description);
+  bson_append_document_end(event, about);
+  bson_append_document_end(outcome, event);
 }
 
 // --- attempts ---

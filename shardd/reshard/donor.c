@@ -209,13 +209,12 @@ static bool read_group(struct donor *d, const bson_value_t *id, struct bson_arra
 // The deletion is in the batch of the first document or in an earlier one, so the recipients apply it first.
 static bool send_group(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
   struct bson_array group = {.bson = arena_bson(d->scratch)};
-  bson_t doc;
   if (!read_group(d, id, &group, err) || !flush_if_full(op, d, 0, err)) return false;
   d->changes++;
   outbox_deletion(d->outbox, d->scratch, id);
   for (bson_iter_t it = doc_iter(group.bson); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    if (!flush_if_full(op, d, doc.len, err) || !outbox_document(d->outbox, d->scratch, &doc, false, err)) return false;
+    const bson_t *doc = ITER_DOC(&it);
+    if (!flush_if_full(op, d, doc->len, err) || !outbox_document(d->outbox, d->scratch, doc, false, err)) return false;
   }
   return true;
 }

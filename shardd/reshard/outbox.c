@@ -39,14 +39,14 @@ static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t
   struct chunk *chunks = arena_zalloc(a, bson_count_keys(list) * sizeof *chunks);
   struct chunk_version any = chunk_version_ignored();
   size_t n = 0;
-  bson_t row, min, max;
+  bson_t min, max;
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
-    iter_doc(&row, &it);
-    if (!doc_doc(&row, "min", &min) || !doc_doc(&row, "max", &max)) continue; // chunk_map_make() rejects the gap
+    const bson_t *row = ITER_DOC(&it);
+    if (!doc_doc(row, "min", &min) || !doc_doc(row, "max", &max)) continue; // chunk_map_make() rejects the gap
     chunks[n++] = (struct chunk){.min = bound_key(a, &min),
                                  .max = bound_key(a, &max),
                                  .max_doc = doc_copy(a, &max),
-                                 .shard = doc_str(&row, "shard", ""),
+                                 .shard = doc_str(row, "shard", ""),
                                  .major = 1};
   }
   return chunk_map_make(key, &any, chunks, n, err);

@@ -153,11 +153,10 @@ static void append_files(struct arena *a, const struct survey *s, struct pieces 
       documents += same->documents;
       same->file = 0;
     }
-    bson_t row;
-    bson_array_begin_doc(&files, &row);
-    BSON_APPEND_UTF8(&row, "name", file_name(a, f));
-    if (s->count) BSON_APPEND_INT64(&row, "documents", documents);
-    bson_array_end_doc(&files, &row);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&files);
+    BSON_APPEND_UTF8(row, "name", file_name(a, f));
+    if (s->count) BSON_APPEND_INT64(row, "documents", documents);
+    bson_array_end_doc(&files, row);
   }
   bson_array_end(to, &files);
 }
@@ -167,7 +166,7 @@ static bool append_ranges(struct request *r, const struct survey *s, bson_t *rep
   struct pieces pieces = {0};
   struct bson_array rows = {.bson = arena_bson(a)};
   size_t n = 0, next = 0;
-  bson_t range, min, max, row;
+  bson_t range, min, max;
   for (struct array_reader ranges = array_at(r->body, "ranges"); array_next_doc(&ranges, &range); n++) {
     if (!doc_doc(&range, "min", &min) || !doc_doc(&range, "max", &max))
       return error_set(err, ERR_BadValue, "A range needs min and max");
@@ -175,9 +174,9 @@ static bool append_ranges(struct request *r, const struct survey *s, bson_t *rep
   }
   if (!count_pieces(r->op, s, &pieces, err)) return false;
   for (size_t i = 0; i < n; i++) {
-    bson_array_begin_doc(&rows, &row);
-    append_files(a, s, &pieces, i, &next, &row);
-    bson_array_end_doc(&rows, &row);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&rows);
+    append_files(a, s, &pieces, i, &next, row);
+    bson_array_end_doc(&rows, row);
     if (!op_yield_if_due(r->op, err)) return false;
   }
   return BSON_APPEND_ARRAY(reply, "ranges", rows.bson);
@@ -203,11 +202,10 @@ static bool add_task(struct operation *op, const struct survey *s, const struct 
     add_staged_file(a, s, t->id, &pieces);
   else if (!add_range(a, s, min, max, 0, &pieces, err) || !count_pieces(op, s, &pieces, err))
     return false;
-  bson_t row;
-  bson_array_begin_doc(rows, &row);
-  BCON_APPEND(&row, "min", BCON_DOCUMENT(min), "max", BCON_DOCUMENT(max), "incoming", BCON_BOOL(incoming));
-  append_files(a, s, &pieces, 0, &(size_t){0}, &row);
-  bson_array_end_doc(rows, &row);
+  bson_t *row = BSON_ARRAY_BEGIN_DOC(rows);
+  BCON_APPEND(row, "min", BCON_DOCUMENT(min), "max", BCON_DOCUMENT(max), "incoming", BCON_BOOL(incoming));
+  append_files(a, s, &pieces, 0, &(size_t){0}, row);
+  bson_array_end_doc(rows, row);
   return op_yield_if_due(op, err);
 }
 

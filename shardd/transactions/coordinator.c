@@ -164,15 +164,14 @@ static void delete_decision_if_delivered(struct operation *op, const struct coor
 static bool read_participants(struct request *r, struct coordination *c, const bson_t *list, struct error *err) {
   c->others = arena_zalloc(r->op->arena, (bson_count_keys(list) + 1) * sizeof *c->others);
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
-    bson_t element;
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_TypeMismatch, "participants must be documents");
-    iter_doc(&element, &it);
-    const char *shard = doc_str(&element, "shardId", NULL);
+    const bson_t *element = ITER_DOC(&it);
+    const char *shard = doc_str(element, "shardId", NULL);
     if (!shard) return error_set(err, ERR_IDLFailedToParse, "BSON field 'participants.shardId' is missing");
     if (strcmp(shard, c->sh->name) != 0)
       c->others[c->n++] = (struct participant){.shard = arena_strdup(r->op->arena, shard),
-                                               .statements = doc_i64(&element, "statements", -1),
-                                               .written_mb = (uint16_t)doc_i64(&element, "writtenMB", 0)};
+                                               .statements = doc_i64(element, "statements", -1),
+                                               .written_mb = (uint16_t)doc_i64(element, "writtenMB", 0)};
   }
   return true;
 }

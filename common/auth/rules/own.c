@@ -82,16 +82,15 @@ const bson_t *own_sessions_filter(struct check *c, const char *path) {
 // A session is named by the client's id for it, or as currentOp shows it.
 bool check_sessions(struct check *c) {
   bool any = !strcmp(c->r->name, "killSessions") && may(c, RESOURCE_CLUSTER, "killAnySession");
-  bson_t lsid;
   struct bson_array named = {.bson = arena_bson(c->arena)};
   uint8_t id[16];
   if (!BSON_ITER_HOLDS_ARRAY(&c->r->first)) return true; // for the handler to refuse
   for (bson_iter_t it = iter_children(&c->r->first); bson_iter_next(&it);) {
     if (named.n > MESSAGE_MAX_STATEMENTS)
       return error_set(c->err, ERR_InvalidLength, "Too many sessions are named at once");
-    iter_doc(&lsid, &it);
+    const bson_t *lsid = ITER_DOC(&it);
     if (any) bson_array_add_iter(&named, &it);
-    if (doc_uuid(&lsid, "id", id) && memcmp(id, c->user->identity, OWNER_BYTES) != 0) own_session(c, &lsid);
+    if (doc_uuid(lsid, "id", id) && memcmp(id, c->user->identity, OWNER_BYTES) != 0) own_session(c, lsid);
     bson_array_add_iter(&named, &it);
   }
   replace_field(c, c->r->name, value_array(named.bson));
@@ -99,9 +98,8 @@ bool check_sessions(struct check *c) {
 }
 
 bool check_kill_all_sessions(struct check *c) {
-  bson_t users;
-  iter_doc(&users, &c->r->first);
-  return bson_empty(&users) ||
+  const bson_t *users = ITER_DOC(&c->r->first);
+  return bson_empty(users) ||
          error_set(c->err, ERR_CommandNotSupported,
                    "killAllSessions of some users is not supported: killSessions takes the ids that currentOp shows");
 }

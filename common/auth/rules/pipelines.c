@@ -27,10 +27,9 @@ static bool check_union(struct check *c, const struct step *s) {
 }
 
 static bool check_facet(struct check *c, const struct step *s) {
-  bson_t stages;
   for (bson_iter_t it = doc_iter(&s->spec); bson_iter_next(&it);) {
-    iter_doc(&stages, &it);
-    if (!check_stages(c, &stages, s->source, false)) return false;
+    const bson_t *stages = ITER_DOC(&it);
+    if (!check_stages(c, stages, s->source, false)) return false;
   }
   return true;
 }
@@ -89,11 +88,10 @@ static bool check_operations(struct check *c, const struct step *s) {
 }
 
 static bool names_other_users(const struct check *c, const bson_t *spec) {
-  bson_t named;
   for (bson_iter_t it = doc_children(spec, "users"); bson_iter_next(&it);) {
-    iter_doc(&named, &it);
-    if (strcmp(doc_str(&named, "user", ""), c->r->user->user) != 0 ||
-        strcmp(doc_str(&named, "db", ""), c->r->user->db) != 0)
+    const bson_t *named = ITER_DOC(&it);
+    if (strcmp(doc_str(named, "user", ""), c->r->user->user) != 0 ||
+        strcmp(doc_str(named, "db", ""), c->r->user->db) != 0)
       return true;
   }
   return false;

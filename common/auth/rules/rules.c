@@ -89,15 +89,14 @@ bool rule_check(struct check *c, const struct rule *rule) {
 
 // As much as the command itself takes.
 static bool check_explain(struct check *c) {
-  bson_t command;
-  iter_doc(&command, &c->r->first);
-  const struct rule *rule = map_gets(c->rules, command_definition_of(command_name(&command))->name);
+  const bson_t *command = ITER_DOC(&c->r->first);
+  const struct rule *rule = map_gets(c->rules, command_definition_of(command_name(command))->name);
   if (!rule || !rule->actions ||
       (rule->scope != COLLECTION && rule->more != check_aggregate && rule->more != check_bulk_write))
     return error_set(c->err, rule ? ERR_IllegalOperation : ERR_CommandNotFound, "Cannot explain cmd: %s",
-                     command_name(&command));
+                     command_name(command));
   struct check inner = *c;
-  inner.body = &command;
+  inner.body = command;
   return rule_check(&inner, rule);
 }
 

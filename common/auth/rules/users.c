@@ -8,14 +8,14 @@
 // The action on the database of each of the command's roles and privileges; on admin for what lies in several.
 static bool need_for_each(struct check *c, const char *action) {
   struct names roles = {.arena = c->arena};
-  bson_t list, one, resource;
+  bson_t list, resource;
   if (!names_parse(&roles, c->body, "roles", "role", c->r->db, c->err)) return false;
   for (size_t i = 0; i < roles.n; i++)
     if (!need(c, resource_database(c->arena, roles.ids[i]), action)) return false;
   if (!doc_doc(c->body, "privileges", &list)) return true;
   for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    const char *db = doc_doc(&one, "resource", &resource) ? doc_str(&resource, "db", "") : "";
+    const bson_t *one = ITER_DOC(&it);
+    const char *db = doc_doc(one, "resource", &resource) ? doc_str(&resource, "db", "") : "";
     if (!need(c, namespace_resource(c, *db ? db : "admin"), action)) return false;
   }
   return true;
@@ -68,9 +68,8 @@ static bool need_to_view(struct check *c, const char *kind, const char *action, 
 
 bool check_users_info(struct check *c) {
   struct names own = {.arena = c->arena};
-  bson_t which;
-  iter_doc(&which, &c->r->first);
-  if (doc_has(&which, "forAllDBs")) return need(c, RESOURCE_CLUSTER, "viewUser");
+  const bson_t *which = ITER_DOC(&c->r->first);
+  if (doc_has(which, "forAllDBs")) return need(c, RESOURCE_CLUSTER, "viewUser");
   names_add(&own, c->user->id);
   return need_to_view(c, "user", "viewUser", &own);
 }

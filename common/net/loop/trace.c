@@ -110,15 +110,15 @@ static struct trace_step parse_step(const bson_t *doc, int64_t zero_us) {
 
 static void add_reported_steps(const struct traced_call *call, const struct trace_step *step, bool is_current,
                                struct trace_steps *all, struct trace *owner) {
-  bson_t list, doc;
+  bson_t list;
   bson_iter_t it;
   if (!call->notice || !doc_doc(call->notice, "steps", &list) || !bson_iter_init(&it, &list)) return;
   // The notice has spent some time on its way, so the member's times are a little late.
   int64_t member_us = BSON_MAX(doc_i64(call->notice, "us", 0), 0);
   int64_t zero_us = call->notice_us - BSON_MIN(member_us, call->notice_us - step->start_us);
   while (bson_iter_next(&it)) {
-    iter_doc(&doc, &it);
-    struct trace_step reported = parse_step(&doc, zero_us);
+    const bson_t *doc = ITER_DOC(&it);
+    struct trace_step reported = parse_step(doc, zero_us);
     if (!*reported.by) reported.by = step->on;
     reported.depth = (uint8_t)BSON_MIN(reported.depth + step->depth + 1, INT8_MAX);
     reported.running &= is_current;

@@ -57,10 +57,9 @@ static bool check_staleness(enum read_mode mode, const bson_iter_t *it, struct e
 
 // Hedged reads are accepted and not done: they change nothing about the answer.
 static bool check_hedge(enum read_mode mode, const bson_iter_t *it, struct error *err) {
-  bson_t hedge;
   if (!BSON_ITER_HOLDS_DOCUMENT(it)) return wrong_type(err, "$readPreference.hedge", "object");
-  iter_doc(&hedge, it);
-  return mode != READ_PRIMARY || !doc_bool(&hedge, "enabled", true) ||
+  const bson_t *hedge = ITER_DOC(it);
+  return mode != READ_PRIMARY || !doc_bool(hedge, "enabled", true) ||
          error_set(err, ERR_InvalidOptions, "hedging cannot be enabled for $readPreference mode \"primary\"");
 }
 

@@ -348,10 +348,9 @@ bool remote_is_refused(struct operation *op, struct remotes *r, const char *host
 
 void append_majority(bson_t *body) {
   enum { WTIMEOUT_MS = 60000 };
-  bson_t concern;
-  BSON_APPEND_DOCUMENT_BEGIN(body, "writeConcern", &concern);
-  BSON_APPEND_UTF8(&concern, "w", "majority");
-  BSON_APPEND_INT32(&concern, "wtimeout", WTIMEOUT_MS);
-  BSON_APPEND_UTF8(&concern, "provenance", INTERNAL_PROVENANCE);
-  bson_append_document_end(body, &concern);
+  bson_t *concern = DOC_BEGIN(body, "writeConcern");
+  BSON_APPEND_UTF8(concern, "w", "majority");
+  BSON_APPEND_INT32(concern, "wtimeout", WTIMEOUT_MS);
+  BSON_APPEND_UTF8(concern, "provenance", INTERNAL_PROVENANCE);
+  bson_append_document_end(body, concern);
 }

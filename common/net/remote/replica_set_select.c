@@ -87,9 +87,8 @@ static const struct member *pick_tagged(const struct replica_set *s, struct wish
   if (!preference || !doc_doc(preference, "tags", &sets) || bson_empty(&sets) || !bson_iter_init(&it, &sets))
     return pick(s, &w);
   while (bson_iter_next(&it)) {
-    bson_t tags;
-    iter_doc(&tags, &it);
-    w.tags = &tags;
+    const bson_t *tags = ITER_DOC(&it);
+    w.tags = tags;
     const struct member *m = pick(s, &w);
     if (m) return m;
   }

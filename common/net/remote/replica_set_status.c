@@ -5,10 +5,10 @@
 #include "common/net/remote/replica_set_internal.h"
 
 void replica_set_append_status(const struct replica_set *s, bson_t *out) {
-  bson_t set, hosts;
+  bson_t hosts;
   struct bson_array list = {.bson = &hosts};
-  BSON_APPEND_DOCUMENT_BEGIN(out, s->name, &set);
-  BSON_APPEND_ARRAY_BEGIN(&set, "hosts", &hosts);
+  bson_t *set = DOC_BEGIN(out, s->name);
+  BSON_APPEND_ARRAY_BEGIN(set, "hosts", &hosts);
   for (const struct member *m = s->members; m; m = m->next) {
     if (m->gone) continue;
     // The monitor never learns of hidden members.
@@ -18,8 +18,8 @@ void replica_set_append_status(const struct replica_set *s, bson_t *out) {
     bson_array_add(&list, row);
     bson_destroy(row);
   }
-  bson_append_array_end(&set, &hosts);
-  bson_append_document_end(out, &set);
+  bson_append_array_end(set, &hosts);
+  bson_append_document_end(out, set);
 }
 
 const char **replica_set_secondaries(const struct replica_set *s, struct arena *a) {

@@ -123,13 +123,12 @@ void scram_derive(struct scram_keys *k, const char *prepared) {
 }
 
 void scram_keys_append(struct arena *a, const struct scram_keys *k, bson_t *credentials) {
-  bson_t doc;
-  bson_append_document_begin(credentials, scram_name(k->hash), -1, &doc);
-  BSON_APPEND_INT32(&doc, "iterationCount", k->iterations);
-  bson_append_utf8(&doc, "salt", -1, encode(a, k->salt, k->salt_len), -1);
-  bson_append_utf8(&doc, "storedKey", -1, encode(a, k->stored, key_bytes(k)), -1);
-  bson_append_utf8(&doc, "serverKey", -1, encode(a, k->server, key_bytes(k)), -1);
-  bson_append_document_end(credentials, &doc);
+  bson_t *doc = DOC_BEGIN(credentials, scram_name(k->hash));
+  BSON_APPEND_INT32(doc, "iterationCount", k->iterations);
+  bson_append_utf8(doc, "salt", -1, encode(a, k->salt, k->salt_len), -1);
+  bson_append_utf8(doc, "storedKey", -1, encode(a, k->stored, key_bytes(k)), -1);
+  bson_append_utf8(doc, "serverKey", -1, encode(a, k->server, key_bytes(k)), -1);
+  bson_append_document_end(credentials, doc);
 }
 
 bool scram_keys_read(const bson_t *credentials, enum scram_hash hash, struct scram_keys *k) {

@@ -20,12 +20,11 @@ bool user_roles(const struct user_name *user, bson_t *view) {
 
 void user_pass_on(const struct user_name *user, bson_t *command) {
   const struct acting_user *u = (const struct acting_user *)user;
-  bson_t audit;
-  BSON_APPEND_DOCUMENT_BEGIN(command, "$audit", &audit);
-  BSON_APPEND_UTF8(&audit, "user", user->user);
-  BSON_APPEND_UTF8(&audit, "db", user->db);
-  if (u->roles) BSON_APPEND_BINARY(&audit, "roles", BSON_SUBTYPE_BINARY, u->roles, u->roles_len);
-  bson_append_document_end(command, &audit);
+  bson_t *audit = DOC_BEGIN(command, "$audit");
+  BSON_APPEND_UTF8(audit, "user", user->user);
+  BSON_APPEND_UTF8(audit, "db", user->db);
+  if (u->roles) BSON_APPEND_BINARY(audit, "roles", BSON_SUBTYPE_BINARY, u->roles, u->roles_len);
+  bson_append_document_end(command, audit);
 }
 
 const struct user_name *user_passed_on(struct arena *a, const bson_t *command) {

@@ -64,7 +64,6 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
   struct node *n = request_node(s->r);
   const char *name = bson_iter_key(part);
   const bson_t *options = iter_child(s->arena, part);
-  bson_t doc;
   if (!c && strcmp(name, "latencyStats") != 0 && !exists_outside_store(s))
     return error_set(err, ERR_NamespaceNotFound,
                      "Unable to retrieve %s in $collStats stage :: caused by :: Collection [%s] not found.", name,
@@ -72,17 +71,17 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
   if (!strcmp(name, "storageStats")) {
     int64_t scale;
     if (!stats_scale(options, &scale, err)) return false;
-    BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
+    bson_t *doc = DOC_BEGIN(out, name);
     if (!c && virtual_is(s->ns))
-      virtual_storage_stats(n, s->ns, scale, &doc);
+      virtual_storage_stats(n, s->ns, scale, doc);
     else
-      storage_stats_append(n, c, scale, &doc);
-    bson_append_document_end(out, &doc);
+      storage_stats_append(n, c, scale, doc);
+    bson_append_document_end(out, doc);
   } else if (!strcmp(name, "latencyStats")) {
     static const uint8_t nobody[16];
-    BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
-    usage_latency_stats(n, c ? c->uuid : nobody, doc_bool(options, "histograms", false), &doc);
-    bson_append_document_end(out, &doc);
+    bson_t *doc = DOC_BEGIN(out, name);
+    usage_latency_stats(n, c ? c->uuid : nobody, doc_bool(options, "histograms", false), doc);
+    bson_append_document_end(out, doc);
   } else if (!strcmp(name, "count")) {
     struct collection_stats stats = {0};
     if (!c && virtual_is(s->ns)) {
@@ -92,14 +91,13 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
     if (c) collection_stats(c, &stats);
     doc_append_num(out, "count", stats.count);
   } else { // queryExecStats: the pipeline's parser knows no other
-    bson_t scans;
     int64_t total = c ? usage_index_ops(n, c->uuid, USAGE_SCANS) : 0;
-    BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
-    BSON_APPEND_DOCUMENT_BEGIN(&doc, "collectionScans", &scans);
-    BSON_APPEND_INT64(&scans, "total", total);
-    BSON_APPEND_INT64(&scans, "nonTailable", total ? total - usage_index_ops(n, c->uuid, USAGE_TAILS) : 0);
-    bson_append_document_end(&doc, &scans);
-    bson_append_document_end(out, &doc);
+    bson_t *doc = DOC_BEGIN(out, name);
+    bson_t *scans = DOC_BEGIN(doc, "collectionScans");
+    BSON_APPEND_INT64(scans, "total", total);
+    BSON_APPEND_INT64(scans, "nonTailable", total ? total - usage_index_ops(n, c->uuid, USAGE_TAILS) : 0);
+    bson_append_document_end(doc, scans);
+    bson_append_document_end(out, doc);
   }
   return true;
 }

@@ -133,12 +133,11 @@ static bool number_indexes(struct arena *a, const bson_t *specs, const bson_t **
     if (!index_spec_normalise(a, child, &spec, err)) return false;
     char text[16];
     const char *key;
-    bson_t entry;
     bson_uint32_to_string(n++, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT_BEGIN(list, key, &entry);
-    BSON_APPEND_INT32(&entry, "id", (int32_t)n);
-    BSON_APPEND_DOCUMENT(&entry, "spec", spec);
-    bson_append_document_end(list, &entry);
+    bson_t *entry = DOC_BEGIN(list, key);
+    BSON_APPEND_INT32(entry, "id", (int32_t)n);
+    BSON_APPEND_DOCUMENT(entry, "spec", spec);
+    bson_append_document_end(list, entry);
   }
   return true;
 }

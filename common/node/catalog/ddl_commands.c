@@ -202,10 +202,9 @@ bool rename_collection_run(struct request *r, bson_t *reply, struct error *err) 
 // --- indexes ---
 
 static bool asks_for_clustered(const bson_t *body) {
-  bson_t spec;
   for (bson_iter_t it = doc_children(body, "indexes"); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (doc_bool(&spec, "clustered", false)) return true;
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_bool(spec, "clustered", false)) return true;
   }
   return false;
 }

@@ -40,12 +40,11 @@ void ddl_fence_begin(struct node *n, const char *sender, struct fenced_request *
   const struct fenced_request *oldest = request;
   for (const struct fenced_request *x = request->older; x; x = x->older)
     if (!strcmp(x->receiver, request->receiver)) oldest = x;
-  bson_t fence;
-  BSON_APPEND_DOCUMENT_BEGIN(body, DDL_FENCE_FIELD, &fence);
-  BSON_APPEND_UTF8(&fence, "shard", sender);
-  append_stamp(&fence, "stamp", &request->stamp);
-  append_stamp(&fence, "oldest", &oldest->stamp);
-  bson_append_document_end(body, &fence);
+  bson_t *fence = DOC_BEGIN(body, DDL_FENCE_FIELD);
+  BSON_APPEND_UTF8(fence, "shard", sender);
+  append_stamp(fence, "stamp", &request->stamp);
+  append_stamp(fence, "oldest", &oldest->stamp);
+  bson_append_document_end(body, fence);
 }
 
 void ddl_fence_end(struct node *n, const struct fenced_request *request) {

@@ -55,18 +55,17 @@ struct collections {
 };
 
 static void describe(const struct collections *l, const struct collection *c, bson_t *doc) {
-  bson_t info;
   BSON_APPEND_UTF8(doc, "name", c->name);
   bool is_view = !c->traits->stored;
   BSON_APPEND_UTF8(doc, "type", c->traits->type);
   if (l->name_only) return;
   BSON_APPEND_DOCUMENT(doc, "options", c->options);
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "info", &info);
-  BSON_APPEND_BOOL(&info, "readOnly", is_view);
+  bson_t *info = DOC_BEGIN(doc, "info");
+  BSON_APPEND_BOOL(info, "readOnly", is_view);
   // In MongoDB, a time series is a view of its buckets. The daemons ask for its UUID with rawData.
   bool has_uuid = !is_view && (c->kind != COLLECTION_TIME_SERIES || doc_bool(l->r->body, "rawData", false));
-  if (has_uuid) doc_append_uuid(&info, "uuid", c->uuid);
-  bson_append_document_end(doc, &info);
+  if (has_uuid) doc_append_uuid(info, "uuid", c->uuid);
+  bson_append_document_end(doc, info);
   if (!is_view && !index_is_internal(c, c->indexes[0])) BSON_APPEND_DOCUMENT(doc, "idIndex", c->indexes[0]->spec);
 }
 
@@ -93,12 +92,11 @@ static void list_virtual(void *ctx, const bson_t *doc) {
 // Others may run meanwhile: so not while the catalog is walked.
 static bool filter_listed(struct collections *l, struct error *err) {
   const bson_t *all = l->docs;
-  bson_t doc;
   l->docs = arena_bson(l->r->op->arena);
   l->n = 0;
   for (bson_iter_t it = doc_iter(all); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    if (match_doc(l->filter, &doc)) append_element(l->docs, l->n++, &doc);
+    const bson_t *doc = ITER_DOC(&it);
+    if (match_doc(l->filter, doc)) append_element(l->docs, l->n++, doc);
     if (!match_ok(l->filter, err)) return false;
   }
   return true;

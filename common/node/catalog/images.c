@@ -32,10 +32,9 @@ bool images_check(const char *command, const bson_t *body, struct error *err) {
 
 const bson_t *images_options(struct arena *a, const bson_t *options, const bson_t *body) {
   bson_iter_t it;
-  bson_t images;
   if (!doc_get(body, option, &it) || BSON_ITER_HOLDS_NULL(&it)) return options;
   bson_t *out = DOC_WITHOUT(a, options, option);
-  iter_doc(&images, &it);
-  if (doc_bool(&images, "enabled", false)) doc_append_iter(out, NULL, &it);
+  const bson_t *images = ITER_DOC(&it);
+  if (doc_bool(images, "enabled", false)) doc_append_iter(out, NULL, &it);
   return out;
 }

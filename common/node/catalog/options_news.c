@@ -11,14 +11,13 @@ static bool differs(const bson_t *before, const bson_t *after, const char *field
 }
 
 static void append_bucketing(const bson_t *series, bson_t *to) {
-  bson_t part;
   const char *granularity = doc_str(series, "granularity", NULL);
-  BSON_APPEND_DOCUMENT_BEGIN(to, "timeseries", &part);
+  bson_t *part = DOC_BEGIN(to, "timeseries");
   if (granularity)
-    BSON_APPEND_UTF8(&part, "granularity", granularity);
+    BSON_APPEND_UTF8(part, "granularity", granularity);
   else
-    bson_copy_to_excluding_noinit(series, &part, "timeField", "metaField", NULL);
-  bson_append_document_end(to, &part);
+    bson_copy_to_excluding_noinit(series, part, "timeField", "metaField", NULL);
+  bson_append_document_end(to, part);
 }
 
 void options_announce(struct arena *a, struct change_list *l, const struct collection *c, const bson_t *options) {

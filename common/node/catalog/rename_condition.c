@@ -22,12 +22,12 @@ static bool has_index(const struct collection *c, const bson_t *spec) {
 }
 
 static bool has_same_indexes(const bson_t *condition, const struct collection *c) {
-  bson_t indexes, spec;
+  bson_t indexes;
   size_t ready = 0;
   if (!doc_doc(condition, "indexes", &indexes)) return false;
   for (bson_iter_t it = doc_iter(&indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (!has_index(c, &spec)) return false;
+    const bson_t *spec = ITER_DOC(&it);
+    if (!has_index(c, spec)) return false;
   }
   for (size_t i = 0; c && i < c->n_indexes; i++) ready += c->indexes[i]->ready && !index_is_internal(c, c->indexes[i]);
   return ready == bson_count_keys(&indexes);

@@ -100,21 +100,21 @@ static bool visit_stage(const struct graph *g, const char *db, const char *name,
                         int depth) {
   static const char *const readers[] = {"$lookup", "$graphLookup", "$unionWith", NULL};
   bool reads = false;
-  bson_t doc, stages;
+  bson_t stages;
   bson_value_t from;
   for (size_t i = 0; readers[i]; i++) reads = reads || !strcmp(readers[i], name);
   if (argument->value_type == BSON_TYPE_UTF8) return !reads || visit_named(g, db, argument, depth);
   if (argument->value_type != BSON_TYPE_DOCUMENT) return true;
-  doc_view(&doc, argument->value.v_doc.data, argument->value.v_doc.data_len);
+  const bson_t *doc = VALUE_DOC(argument);
   if (!strcmp(name, "$facet") || !strcmp(name, "$_internalFacetParts") || !strcmp(name, "$_internalFacetMerge")) {
-    for (bson_iter_t it = doc_iter(&doc); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
       iter_doc(&stages, &it);
       if (!visit_stages(g, db, &stages, depth)) return false;
     }
   }
-  if (reads && (doc_value(&doc, "from", &from) || doc_value(&doc, "coll", &from)) && !visit_named(g, db, &from, depth))
+  if (reads && (doc_value(doc, "from", &from) || doc_value(doc, "coll", &from)) && !visit_named(g, db, &from, depth))
     return false;
-  return !reads || !doc_doc(&doc, "pipeline", &stages) || visit_stages(g, db, &stages, depth);
+  return !reads || !doc_doc(doc, "pipeline", &stages) || visit_stages(g, db, &stages, depth);
 }
 
 static bool visit_stages(const struct graph *g, const char *db, const bson_t *stages, int depth) {

@@ -111,15 +111,15 @@ static int direction(const struct query *q) {
 }
 
 static uint64_t earliest_time(const bson_t *filter) {
-  bson_t part, each;
+  bson_t part;
   bson_iter_t it;
   uint64_t ts = 0;
   if (doc_timestamp(filter, "ts", &ts) ||
       (doc_doc(filter, "ts", &part) && (doc_timestamp(&part, "$gte", &ts) || doc_timestamp(&part, "$gt", &ts))))
     return ts;
   for (bool more = doc_doc(filter, "$and", &part) && bson_iter_init(&it, &part); more && bson_iter_next(&it);) {
-    iter_doc(&each, &it);
-    ts = earliest_time(&each);
+    const bson_t *each = ITER_DOC(&it);
+    ts = earliest_time(each);
     if (ts) return ts;
   }
   return 0;
@@ -317,9 +317,8 @@ void virtual_storage_stats(const struct node *n, const char *ns, int64_t scale, 
   doc_append_num(out, "max", profile ? profile->most_count : 0);
   doc_append_num(out, "maxSize", (int64_t)most / scale);
   BSON_APPEND_INT32(out, "nindexes", 0);
-  bson_t sizes;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "indexSizes", &sizes);
-  bson_append_document_end(out, &sizes);
+  bson_t *sizes = DOC_BEGIN(out, "indexSizes");
+  bson_append_document_end(out, sizes);
   doc_append_num(out, "totalIndexSize", 0);
   doc_append_num(out, "totalSize", (int64_t)bytes / scale);
   doc_append_num(out, "scaleFactor", scale);

@@ -17,12 +17,11 @@ struct update_totals {
 static void add_upserted(struct update_totals *t, size_t i, const bson_value_t *id) {
   char text[16];
   const char *key;
-  bson_t doc;
   bson_uint32_to_string(t->n_upserted++, &key, text, sizeof text);
-  BSON_APPEND_DOCUMENT_BEGIN(t->upserted, key, &doc);
-  BSON_APPEND_INT32(&doc, "index", (int32_t)i);
-  doc_append_value(&doc, "_id", id);
-  bson_append_document_end(t->upserted, &doc);
+  bson_t *doc = DOC_BEGIN(t->upserted, key);
+  BSON_APPEND_INT32(doc, "index", (int32_t)i);
+  doc_append_value(doc, "_id", id);
+  bson_append_document_end(t->upserted, doc);
 }
 
 // A statement that was executed before answers what it answered then.

@@ -53,14 +53,13 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
 // {lastErrorObject, value}: what the client gets, and what a retry gets again.
 static bool make_answer(const struct modify *m, struct arena *a, const bson_t *before, const bson_t *after,
                         bool inserted, bson_t *out, struct error *err) {
-  bson_t last;
   bool any = before || inserted;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "lastErrorObject", &last);
-  BSON_APPEND_INT32(&last, "n", any ? 1 : 0);
-  if (!m->remove) BSON_APPEND_BOOL(&last, "updatedExisting", before != NULL);
+  bson_t *last = DOC_BEGIN(out, "lastErrorObject");
+  BSON_APPEND_INT32(last, "n", any ? 1 : 0);
+  if (!m->remove) BSON_APPEND_BOOL(last, "updatedExisting", before != NULL);
   bson_value_t id;
-  if (inserted && document_id(after, &id)) doc_append_value(&last, "upserted", &id);
-  bson_append_document_end(out, &last);
+  if (inserted && document_id(after, &id)) doc_append_value(last, "upserted", &id);
+  bson_append_document_end(out, last);
   const bson_t *value = m->return_new ? after : before;
   if (!value) {
     BSON_APPEND_NULL(out, "value");

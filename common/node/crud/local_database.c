@@ -108,15 +108,15 @@ void own_documents_each(const struct node *n, void (*fn)(void *ctx, const char *
 // --- on disk ---
 
 static bool read_all(struct own_documents *d, const struct buf *from) {
-  bson_t row, doc;
+  bson_t doc;
   uint32_t len;
   for (size_t at = 0; at < from->len; at += len) {
     if (from->len - at < sizeof len) return false;
     memcpy(&len, from->data + at, sizeof len);
     if (len > from->len - at || !doc_validate(from->data + at, len, NULL)) return false;
-    doc_view(&row, from->data + at, len);
-    if (!doc_doc(&row, "doc", &doc)) return false;
-    add(d, doc_str(&row, "ns", "local.unknown"), &doc);
+    const bson_t *row = DOC_VIEW(from->data + at, len);
+    if (!doc_doc(row, "doc", &doc)) return false;
+    add(d, doc_str(row, "ns", "local.unknown"), &doc);
   }
   return true;
 }
@@ -244,15 +244,14 @@ static bool insert_statement(struct result *x, uint32_t i, const bson_t *given, 
 
 static bool upsert(struct result *x, uint32_t i, const struct update_statement *s, struct error *err) {
   const bson_t *doc;
-  bson_t one;
   bson_value_t id;
   if (!update_upsert_document(s->update, x->arena, s->query.match, s->now_ms, &doc, err) ||
       !insert_one(x, doc, &id, err))
     return false;
-  bson_array_begin_doc(&x->upserted, &one);
-  BSON_APPEND_INT32(&one, "index", (int32_t)i);
-  doc_append_value(&one, "_id", &id);
-  bson_array_end_doc(&x->upserted, &one);
+  bson_t *one = BSON_ARRAY_BEGIN_DOC(&x->upserted);
+  BSON_APPEND_INT32(one, "index", (int32_t)i);
+  doc_append_value(one, "_id", &id);
+  bson_array_end_doc(&x->upserted, one);
   x->n++;
   return true;
 }

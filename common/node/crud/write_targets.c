@@ -161,22 +161,21 @@ static struct key key_in(const bson_t *doc, const char *field) {
 
 static struct key_ranges *spans_of(struct arena *a, const bson_t *list) {
   struct key_ranges *r = arena_zalloc(a, sizeof *r + (bson_count_keys(list) + 1) * sizeof *r->ranges);
-  bson_t range;
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
-    iter_doc(&range, &it);
-    if (!doc_has(&range, "done")) r->ranges[r->n++] = (struct span){key_in(&range, "min"), key_in(&range, "max")};
+    const bson_t *range = ITER_DOC(&it);
+    if (!doc_has(range, "done")) r->ranges[r->n++] = (struct span){key_in(range, "min"), key_in(range, "max")};
   }
   return r;
 }
 
 struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec) {
-  bson_t list, element, key, done;
+  bson_t list, key, done;
   bson_iter_t it;
   if (!doc_doc(spec, "onlyRanges", &list) || !bson_iter_init(&it, &list)) return NULL;
   struct key_ranges *r = spans_of(a, &list), *last = r;
   while (bson_iter_next(&it)) {
-    iter_doc(&element, &it);
-    if (!doc_doc(&element, "key", &key) || !doc_doc(&element, "done", &done)) continue;
+    const bson_t *element = ITER_DOC(&it);
+    if (!doc_doc(element, "key", &key) || !doc_doc(element, "done", &done)) continue;
     last->done = spans_of(a, &done);
     last = last->done;
     last->key = doc_copy(a, &key);

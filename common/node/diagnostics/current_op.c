@@ -27,24 +27,23 @@ static const char *next_key(struct listing *l, char text[16]) {
 static bool append_cursor(void *ctx, const struct cursor *c) {
   struct listing *l = ctx;
   char text[16];
-  bson_t doc, cursor;
   if (c->user) return true;
-  bson_append_document_begin(l->array, next_key(l, text), -1, &doc); // the macro would evaluate the key twice
-  BSON_APPEND_UTF8(&doc, "type", "idleCursor");
-  BSON_APPEND_UTF8(&doc, "host", l->node->host_port);
-  BSON_APPEND_UTF8(&doc, "ns", c->ns);
-  if (c->plans && *c->plans) BSON_APPEND_UTF8(&doc, "planSummary", c->plans);
-  BSON_APPEND_DOCUMENT_BEGIN(&doc, "cursor", &cursor);
-  BSON_APPEND_INT64(&cursor, "cursorId", c->id);
-  BSON_APPEND_DATE_TIME(&cursor, "createdDate", c->created_wall_ms);
-  BSON_APPEND_DATE_TIME(&cursor, "lastAccessDate", clock_wall_ms() - (clock_mono_ms() - c->last_used_ms));
-  BSON_APPEND_INT64(&cursor, "nDocsReturned", c->returned);
-  BSON_APPEND_BOOL(&cursor, "noCursorTimeout", c->no_timeout);
-  BSON_APPEND_BOOL(&cursor, "tailable", c->tailable);
-  BSON_APPEND_BOOL(&cursor, "awaitData", c->awaits);
-  client_show_command(&cursor, "originatingCommand", c->command);
-  bson_append_document_end(&doc, &cursor);
-  bson_append_document_end(l->array, &doc);
+  bson_t *doc = DOC_BEGIN(l->array, next_key(l, text)); // the macro would evaluate the key twice
+  BSON_APPEND_UTF8(doc, "type", "idleCursor");
+  BSON_APPEND_UTF8(doc, "host", l->node->host_port);
+  BSON_APPEND_UTF8(doc, "ns", c->ns);
+  if (c->plans && *c->plans) BSON_APPEND_UTF8(doc, "planSummary", c->plans);
+  bson_t *cursor = DOC_BEGIN(doc, "cursor");
+  BSON_APPEND_INT64(cursor, "cursorId", c->id);
+  BSON_APPEND_DATE_TIME(cursor, "createdDate", c->created_wall_ms);
+  BSON_APPEND_DATE_TIME(cursor, "lastAccessDate", clock_wall_ms() - (clock_mono_ms() - c->last_used_ms));
+  BSON_APPEND_INT64(cursor, "nDocsReturned", c->returned);
+  BSON_APPEND_BOOL(cursor, "noCursorTimeout", c->no_timeout);
+  BSON_APPEND_BOOL(cursor, "tailable", c->tailable);
+  BSON_APPEND_BOOL(cursor, "awaitData", c->awaits);
+  client_show_command(cursor, "originatingCommand", c->command);
+  bson_append_document_end(doc, cursor);
+  bson_append_document_end(l->array, doc);
   return true;
 }
 

@@ -24,47 +24,44 @@ void node_append_server_info(const struct node *n, bson_t *out) {
   const char *colon = strrchr(n->host_port, ':');
   char host[256];
   snprintf(host, sizeof host, "%.*s", (int)(colon - n->host_port), n->host_port);
-  bson_t info;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "serverInfo", &info);
-  BSON_APPEND_UTF8(&info, "host", host);
-  BSON_APPEND_INT32(&info, "port", (int32_t)strtol(colon + 1, NULL, 10));
-  BSON_APPEND_UTF8(&info, "version", shardlet_version);
-  BSON_APPEND_UTF8(&info, "gitVersion", shardlet_own_version);
-  bson_append_document_end(out, &info);
+  bson_t *info = DOC_BEGIN(out, "serverInfo");
+  BSON_APPEND_UTF8(info, "host", host);
+  BSON_APPEND_INT32(info, "port", (int32_t)strtol(colon + 1, NULL, 10));
+  BSON_APPEND_UTF8(info, "version", shardlet_version);
+  BSON_APPEND_UTF8(info, "gitVersion", shardlet_own_version);
+  bson_append_document_end(out, info);
 }
 
 static void append_opcounters(struct node *n, bson_t *reply) {
   const struct opcounters *o = &n->own->ops;
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "opcounters", &doc);
-  BSON_APPEND_INT64(&doc, "insert", o->insert);
-  BSON_APPEND_INT64(&doc, "query", o->query);
-  BSON_APPEND_INT64(&doc, "update", o->update);
-  BSON_APPEND_INT64(&doc, "delete", o->remove);
-  BSON_APPEND_INT64(&doc, "getmore", o->getmore);
-  BSON_APPEND_INT64(&doc, "command", o->command);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "opcounters");
+  BSON_APPEND_INT64(doc, "insert", o->insert);
+  BSON_APPEND_INT64(doc, "query", o->query);
+  BSON_APPEND_INT64(doc, "update", o->update);
+  BSON_APPEND_INT64(doc, "delete", o->remove);
+  BSON_APPEND_INT64(doc, "getmore", o->getmore);
+  BSON_APPEND_INT64(doc, "command", o->command);
+  bson_append_document_end(reply, doc);
 }
 
 static void append_metrics(struct node *n, bson_t *reply) {
-  bson_t metrics, part;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "metrics", &metrics);
-  BSON_APPEND_DOCUMENT_BEGIN(&metrics, "commands", &part);
+  bson_t part;
+  bson_t *metrics = DOC_BEGIN(reply, "metrics");
+  BSON_APPEND_DOCUMENT_BEGIN(metrics, "commands", &part);
   dispatcher_metrics(n->dispatcher, &part);
-  bson_append_document_end(&metrics, &part);
-  BSON_APPEND_DOCUMENT_BEGIN(&metrics, "cursor", &part);
+  bson_append_document_end(metrics, &part);
+  BSON_APPEND_DOCUMENT_BEGIN(metrics, "cursor", &part);
   cursors_status(n, &part);
-  bson_append_document_end(&metrics, &part);
-  profile_append_metrics(dispatcher_profile(n->dispatcher), &metrics);
-  ttl_monitor_status(n->own->ttl, &metrics);
-  bson_append_document_end(reply, &metrics);
+  bson_append_document_end(metrics, &part);
+  profile_append_metrics(dispatcher_profile(n->dispatcher), metrics);
+  ttl_monitor_status(n->own->ttl, metrics);
+  bson_append_document_end(reply, metrics);
 }
 
 static void append_transactions(struct node *n, bson_t *reply) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "transactions", &doc);
-  transactions_status(n, &doc);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "transactions");
+  transactions_status(n, doc);
+  bson_append_document_end(reply, doc);
 }
 
 static void append_repl(struct request *r, bson_t *reply) {
@@ -78,14 +75,13 @@ static void append_repl(struct request *r, bson_t *reply) {
 
 // Flow control is never needed, because every write waits for a majority.
 static void append_flow_control(bson_t *reply) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "flowControl", &doc);
-  BSON_APPEND_BOOL(&doc, "enabled", false);
-  BSON_APPEND_INT64(&doc, "timeAcquiringMicros", 0);
-  BSON_APPEND_BOOL(&doc, "isLagged", false);
-  BSON_APPEND_INT32(&doc, "isLaggedCount", 0);
-  BSON_APPEND_INT64(&doc, "isLaggedTimeMicros", 0);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "flowControl");
+  BSON_APPEND_BOOL(doc, "enabled", false);
+  BSON_APPEND_INT64(doc, "timeAcquiringMicros", 0);
+  BSON_APPEND_BOOL(doc, "isLagged", false);
+  BSON_APPEND_INT32(doc, "isLaggedCount", 0);
+  BSON_APPEND_INT64(doc, "isLaggedTimeMicros", 0);
+  bson_append_document_end(reply, doc);
 }
 
 static bool take_first_time(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
@@ -100,11 +96,10 @@ static void append_oplog(struct operation *op, struct node *n, bson_t *reply) {
   struct error ignored = {0};
   repl_log_bounds(n->repl, &first, &last);
   if (!first || first > last || !repl_read_log(op, n->repl, first, take_first_time, &earliest, &ignored)) return;
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "oplog", &doc);
-  doc_append_ts(&doc, "latestOptime", repl_last_applied(n->repl).ts);
-  doc_append_ts(&doc, "earliestOptime", earliest);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "oplog");
+  doc_append_ts(doc, "latestOptime", repl_last_applied(n->repl).ts);
+  doc_append_ts(doc, "earliestOptime", earliest);
+  bson_append_document_end(reply, doc);
 }
 
 // Appends the sections that are read from the data, which only a primary or a secondary can serve. May yield.
@@ -124,25 +119,23 @@ static void append_memory(bson_t *reply) {
     fclose(f);
   }
   long page = sysconf(_SC_PAGESIZE);
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "mem", &doc);
-  BSON_APPEND_INT32(&doc, "bits", 64);
-  BSON_APPEND_INT32(&doc, "resident", (int32_t)(resident * page / (1024 * 1024)));
-  BSON_APPEND_INT32(&doc, "virtual", (int32_t)(size * page / (1024 * 1024)));
-  BSON_APPEND_BOOL(&doc, "supported", true);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "mem");
+  BSON_APPEND_INT32(doc, "bits", 64);
+  BSON_APPEND_INT32(doc, "resident", (int32_t)(resident * page / (1024 * 1024)));
+  BSON_APPEND_INT32(doc, "virtual", (int32_t)(size * page / (1024 * 1024)));
+  BSON_APPEND_BOOL(doc, "supported", true);
+  bson_append_document_end(reply, doc);
 }
 
 // Test suites skip their tests of transactions unless the name is "wiredTiger".
 static void append_storage_engine(bson_t *reply) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "storageEngine", &doc);
-  BSON_APPEND_UTF8(&doc, "name", "wiredTiger");
-  BSON_APPEND_UTF8(&doc, "storedIn", "sqlite");
-  BSON_APPEND_BOOL(&doc, "supportsCommittedReads", true);
-  BSON_APPEND_BOOL(&doc, "persistent", true);
-  BSON_APPEND_BOOL(&doc, "readOnly", false);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "storageEngine");
+  BSON_APPEND_UTF8(doc, "name", "wiredTiger");
+  BSON_APPEND_UTF8(doc, "storedIn", "sqlite");
+  BSON_APPEND_BOOL(doc, "supportsCommittedReads", true);
+  BSON_APPEND_BOOL(doc, "persistent", true);
+  BSON_APPEND_BOOL(doc, "readOnly", false);
+  bson_append_document_end(reply, doc);
 }
 
 // Describes the store's page cache under the names that health checks read. An update changes its page in place, and a
@@ -168,13 +161,12 @@ static void append_cache(bson_t *reply) {
       {"tracked dirty pages in the cache", s.pinned_pages},
       {"unmodified pages evicted", s.evictions},
   };
-  bson_t section, cache;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "wiredTiger", &section);
-  BSON_APPEND_DOCUMENT_BEGIN(&section, "cache", &cache);
+  bson_t *section = DOC_BEGIN(reply, "wiredTiger");
+  bson_t *cache = DOC_BEGIN(section, "cache");
   for (size_t i = 0; i < sizeof counters / sizeof *counters; i++)
-    doc_append_num(&cache, counters[i].name, (int64_t)counters[i].value);
-  bson_append_document_end(&section, &cache);
-  bson_append_document_end(reply, &section);
+    doc_append_num(cache, counters[i].name, (int64_t)counters[i].value);
+  bson_append_document_end(section, cache);
+  bson_append_document_end(reply, section);
 }
 
 bool server_status_run(struct request *r, bson_t *reply, struct error *err) {

@@ -77,13 +77,12 @@ void usage_latency_stats(struct node *n, const uint8_t uuid[16], bool histograms
   static const char *const names[] = {"reads", "writes", "commands", "transactions"};
   const struct usage *u = usage_of(n, uuid, false);
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    bson_t child;
-    BSON_APPEND_DOCUMENT_BEGIN(out, names[i], &child);
-    if (histograms) append_histogram(u && i < KINDS ? u->buckets[i] : NULL, &child);
-    BSON_APPEND_INT64(&child, "latency", u && i < KINDS ? u->micros[i] : 0);
-    BSON_APPEND_INT64(&child, "ops", u && i < KINDS ? u->ops[i] : 0);
-    BSON_APPEND_INT64(&child, "queryableEncryptionLatencyMicros", 0);
-    bson_append_document_end(out, &child);
+    bson_t *child = DOC_BEGIN(out, names[i]);
+    if (histograms) append_histogram(u && i < KINDS ? u->buckets[i] : NULL, child);
+    BSON_APPEND_INT64(child, "latency", u && i < KINDS ? u->micros[i] : 0);
+    BSON_APPEND_INT64(child, "ops", u && i < KINDS ? u->ops[i] : 0);
+    BSON_APPEND_INT64(child, "queryableEncryptionLatencyMicros", 0);
+    bson_append_document_end(out, child);
   }
 }
 

@@ -46,13 +46,12 @@ void ttl_monitor_free(struct ttl_monitor *m) {
 }
 
 void ttl_monitor_status(const struct ttl_monitor *m, bson_t *metrics) {
-  bson_t out;
-  BSON_APPEND_DOCUMENT_BEGIN(metrics, "ttl", &out);
-  BSON_APPEND_INT64(&out, "deletedDocuments", m->deleted);
-  BSON_APPEND_INT64(&out, "invalidTTLIndexSkips", m->skipped);
-  BSON_APPEND_INT64(&out, "passes", m->passes);
-  BSON_APPEND_INT64(&out, "subPasses", m->sub_passes);
-  bson_append_document_end(metrics, &out);
+  bson_t *out = DOC_BEGIN(metrics, "ttl");
+  BSON_APPEND_INT64(out, "deletedDocuments", m->deleted);
+  BSON_APPEND_INT64(out, "invalidTTLIndexSkips", m->skipped);
+  BSON_APPEND_INT64(out, "passes", m->passes);
+  BSON_APPEND_INT64(out, "subPasses", m->sub_passes);
+  bson_append_document_end(metrics, out);
 }
 
 bool ttl_seconds(const bson_value_t *v, bool clamp, int32_t *out, struct error *err) {
@@ -112,28 +111,28 @@ static struct key_range dates_until(struct arena *a, const struct index *i, int6
 
 // The statement for one document: it must still be there and still have expired. (An _id stays as it is.)
 static void add_delete(struct bson_array *deletes, const struct index *i, const bson_value_t *id, int64_t until) {
-  bson_t statement, q, condition;
+  bson_t condition;
   bson_iter_t field = doc_iter(i->key);
   bson_iter_next(&field);
-  bson_array_begin_doc(deletes, &statement);
-  BSON_APPEND_DOCUMENT_BEGIN(&statement, "q", &q);
-  BSON_APPEND_DOCUMENT_BEGIN(&q, "_id", &condition);
+  bson_t *statement = BSON_ARRAY_BEGIN_DOC(deletes);
+  bson_t *q = DOC_BEGIN(statement, "q");
+  BSON_APPEND_DOCUMENT_BEGIN(q, "_id", &condition);
   doc_append_value(&condition, "$eq", id);
-  bson_append_document_end(&q, &condition);
+  bson_append_document_end(q, &condition);
   if (i->id != 0) {
-    BSON_APPEND_DOCUMENT_BEGIN(&q, bson_iter_key(&field), &condition);
+    BSON_APPEND_DOCUMENT_BEGIN(q, bson_iter_key(&field), &condition);
     BSON_APPEND_DATE_TIME(&condition, "$lte", until);
-    bson_append_document_end(&q, &condition);
+    bson_append_document_end(q, &condition);
   }
   if (i->partial_filter) {
     bson_t both;
-    BSON_APPEND_ARRAY_BEGIN(&q, "$and", &both);
+    BSON_APPEND_ARRAY_BEGIN(q, "$and", &both);
     BSON_APPEND_DOCUMENT(&both, "0", i->partial_filter);
-    bson_append_array_end(&q, &both);
+    bson_append_array_end(q, &both);
   }
-  bson_append_document_end(&statement, &q);
-  BSON_APPEND_INT32(&statement, "limit", 1);
-  bson_array_end_doc(deletes, &statement);
+  bson_append_document_end(statement, q);
+  BSON_APPEND_INT32(statement, "limit", 1);
+  bson_array_end_doc(deletes, statement);
 }
 
 struct expiry {

@@ -85,11 +85,10 @@ static void try_value(struct value_search *s, const bson_value_t *v) {
 
 // An index also has the keys of the elements of an array that its path selects by position.
 static void try_reached(void *search, const bson_value_t *v) {
-  bson_t array;
   try_value(search, v);
   if (v->value_type != BSON_TYPE_ARRAY) return;
-  doc_view(&array, v->value.v_doc.data, v->value.v_doc.data_len);
-  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
+  const bson_t *array = VALUE_DOC(v);
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
 }
 
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,

@@ -48,10 +48,9 @@ static void append_shape(struct arena *a, const bson_t *doc, bson_t *out) {
       BSON_APPEND_INT32(out, name, 1);
       continue;
     }
-    bson_t child;
-    BSON_APPEND_DOCUMENT_BEGIN(out, name, &child);
-    append_shape(a, iter_child(a, &it), &child);
-    bson_append_document_end(out, &child);
+    bson_t *child = DOC_BEGIN(out, name);
+    append_shape(a, iter_child(a, &it), child);
+    bson_append_document_end(out, child);
   }
 }
 
@@ -110,22 +109,21 @@ static void append_planner(struct explaining *x, bson_t *out) {
 // --- executionStats ---
 
 static void append_execution(struct explaining *x, bson_t *out) {
-  bson_t doc, stages;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "executionStats", &doc);
-  BSON_APPEND_BOOL(&doc, "executionSuccess", !x->failure.code);
+  bson_t *doc = DOC_BEGIN(out, "executionStats");
+  BSON_APPEND_BOOL(doc, "executionSuccess", !x->failure.code);
   if (x->failure.code) {
-    BSON_APPEND_UTF8(&doc, "errorMessage", x->failure.message);
-    BSON_APPEND_INT32(&doc, "errorCode", x->failure.code);
+    BSON_APPEND_UTF8(doc, "errorMessage", x->failure.message);
+    BSON_APPEND_INT32(doc, "errorCode", x->failure.code);
   }
-  doc_append_num(&doc, "nReturned", x->tree.returned);
-  doc_append_num(&doc, "executionTimeMillis", (clock_mono_us() - x->begun_us) / 1000);
-  doc_append_num(&doc, "totalKeysExamined", x->counters.keys);
-  doc_append_num(&doc, "totalDocsExamined", x->counters.docs);
-  BSON_APPEND_DOCUMENT_BEGIN(&doc, "executionStages", &stages);
-  plan_tree_append(x->arena, &x->tree, &stages);
-  bson_append_document_end(&doc, &stages);
-  if (x->all_plans) explain_tried(x->arena, trial_of(x), &x->tree.shape, &doc);
-  bson_append_document_end(out, &doc);
+  doc_append_num(doc, "nReturned", x->tree.returned);
+  doc_append_num(doc, "executionTimeMillis", (clock_mono_us() - x->begun_us) / 1000);
+  doc_append_num(doc, "totalKeysExamined", x->counters.keys);
+  doc_append_num(doc, "totalDocsExamined", x->counters.docs);
+  bson_t *stages = DOC_BEGIN(doc, "executionStages");
+  plan_tree_append(x->arena, &x->tree, stages);
+  bson_append_document_end(doc, stages);
+  if (x->all_plans) explain_tried(x->arena, trial_of(x), &x->tree.shape, doc);
+  bson_append_document_end(out, doc);
 }
 
 static void take_counters(struct explaining *x) {
@@ -321,16 +319,16 @@ static void append_query_part(struct explaining *x, bson_t *out) {
 
 // What the plan does not answer follows as the pipeline's own stages.
 static void append_stages(struct explaining *x, const bson_t *rest) {
-  bson_t stages, one, cursor;
+  bson_t stages;
   uint32_t n = 1;
   BSON_APPEND_ARRAY_BEGIN(x->reply, "stages", &stages);
-  BSON_APPEND_DOCUMENT_BEGIN(&stages, "0", &one);
-  BSON_APPEND_DOCUMENT_BEGIN(&one, "$cursor", &cursor);
-  append_query_part(x, &cursor);
-  bson_append_document_end(&one, &cursor);
-  if (x->execute) BSON_APPEND_INT64(&one, "nReturned", x->tree.returned);
-  if (x->execute) BSON_APPEND_INT64(&one, "executionTimeMillisEstimate", x->millis);
-  bson_append_document_end(&stages, &one);
+  bson_t *one = DOC_BEGIN(&stages, "0");
+  bson_t *cursor = DOC_BEGIN(one, "$cursor");
+  append_query_part(x, cursor);
+  bson_append_document_end(one, cursor);
+  if (x->execute) BSON_APPEND_INT64(one, "nReturned", x->tree.returned);
+  if (x->execute) BSON_APPEND_INT64(one, "executionTimeMillisEstimate", x->millis);
+  bson_append_document_end(&stages, one);
   for (bson_iter_t it = doc_iter(rest); bson_iter_next(&it);) {
     char text[16];
     const char *key;
@@ -396,13 +394,12 @@ static const struct family families[] = {
 };
 
 static void append_tail(struct explaining *x) {
-  bson_t doc;
   query_stats_append_hash(x->r, x->command, x->reply);
   BSON_APPEND_DOCUMENT(x->reply, "command", x->command);
   node_append_server_info(request_node(x->r), x->reply);
-  BSON_APPEND_DOCUMENT_BEGIN(x->reply, "serverParameters", &doc);
-  spill_files_describe(request_node(x->r)->spill_files, &doc);
-  bson_append_document_end(x->reply, &doc);
+  bson_t *doc = DOC_BEGIN(x->reply, "serverParameters");
+  spill_files_describe(request_node(x->r)->spill_files, doc);
+  bson_append_document_end(x->reply, doc);
 }
 
 // Another word than these and queryPlanner was refused before (service/requests/known_fields.h).

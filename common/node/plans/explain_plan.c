@@ -118,11 +118,10 @@ static void keep_residual(struct arena *a, const struct plan *p, const bson_t *p
     if (exact_field(p, bson_iter_key(&it))) continue;
     char text[16];
     const char *key;
-    bson_t one;
     bson_uint32_to_string((*n)++, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT_BEGIN(kept, key, &one);
-    doc_append_iter(&one, NULL, &it);
-    bson_append_document_end(kept, &one);
+    bson_t *one = DOC_BEGIN(kept, key);
+    doc_append_iter(one, NULL, &it);
+    bson_append_document_end(kept, one);
   }
 }
 
@@ -204,16 +203,15 @@ static void append_execution(const struct plan_tree *t, enum stage_kind kind, bs
 
 // The one range of a count: its ends in the index's order.
 static void append_range_end(const struct index_bounds *b, bool end, bson_t *out) {
-  bson_t key;
   bool inclusive = true;
-  BSON_APPEND_DOCUMENT_BEGIN(out, end ? "endKey" : "startKey", &key);
+  bson_t *key = DOC_BEGIN(out, end ? "endKey" : "startKey");
   for (size_t i = 0; i < b->n_fields; i++) {
     const struct interval *in = b->fields[i].intervals;
     bool high = end == (b->fields[i].direction >= 0);
-    doc_append_value(&key, b->fields[i].path, high ? &in->high : &in->low);
+    doc_append_value(key, b->fields[i].path, high ? &in->high : &in->low);
     inclusive = inclusive && (high ? in->high_inclusive : in->low_inclusive);
   }
-  bson_append_document_end(out, &key);
+  bson_append_document_end(out, key);
   BSON_APPEND_BOOL(out, end ? "endKeyInclusive" : "startKeyInclusive", inclusive);
 }
 
@@ -358,7 +356,7 @@ static void append_specific(struct arena *a, const struct plan_tree *t, enum sta
 static void append_stage(struct arena *a, const struct plan_tree *t, size_t i, bson_t *out);
 
 static void append_branches(struct arena *a, const struct plan_tree *t, bson_t *out) {
-  bson_t list, stage;
+  bson_t list;
   BSON_APPEND_ARRAY_BEGIN(out, "inputStages", &list);
   for (size_t i = 0; i < t->plan->n_branches; i++) {
     char text[16];
@@ -373,9 +371,9 @@ static void append_branches(struct arena *a, const struct plan_tree *t, bson_t *
       one.counters = &own;
     }
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT_BEGIN(&list, key, &stage);
-    append_stage(a, &one, 0, &stage);
-    bson_append_document_end(&list, &stage);
+    bson_t *stage = DOC_BEGIN(&list, key);
+    append_stage(a, &one, 0, stage);
+    bson_append_document_end(&list, stage);
   }
   bson_append_array_end(out, &list);
 }
@@ -396,10 +394,9 @@ static void append_stage(struct arena *a, const struct plan_tree *t, size_t i, b
   append_specific(a, t, kind, out);
   if (kind == STAGE_OR || kind == STAGE_SORT_MERGE) append_branches(a, t, out);
   if (i + 1 == t->n) return;
-  bson_t input;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "inputStage", &input);
-  append_stage(a, t, i + 1, &input);
-  bson_append_document_end(out, &input);
+  bson_t *input = DOC_BEGIN(out, "inputStage");
+  append_stage(a, t, i + 1, input);
+  bson_append_document_end(out, input);
 }
 
 void plan_tree_append(struct arena *a, const struct plan_tree *t, bson_t *out) {

@@ -62,13 +62,12 @@ static bson_t *begin(struct conversion *x, const char *op, const char *ns, const
 
 void oplog_append_difference(struct arena *a, const bson_t *outline, const bson_t *after, const char *field,
                              bson_t *doc) {
-  bson_t o, diff;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, field, &o);
-  BSON_APPEND_INT32(&o, "$v", VERSION);
-  BSON_APPEND_DOCUMENT_BEGIN(&o, "diff", &diff);
-  outline_diff(a, outline, after, &diff);
-  bson_append_document_end(&o, &diff);
-  bson_append_document_end(doc, &o);
+  bson_t *o = DOC_BEGIN(doc, field);
+  BSON_APPEND_INT32(o, "$v", VERSION);
+  bson_t *diff = DOC_BEGIN(o, "diff");
+  outline_diff(a, outline, after, diff);
+  bson_append_document_end(o, diff);
+  bson_append_document_end(doc, o);
 }
 
 static void add_put(struct conversion *x, const struct change *change) {
@@ -111,24 +110,24 @@ static void add_view(struct conversion *x, const char *op, const char *ns, const
 }
 
 void oplog_append_creation(const struct change *create, bson_t *to) {
-  bson_t options, index, collation;
+  bson_t options, collation;
   (void)change_doc_view(create->options, &options);
   bson_concat(to, &options);
   if (!create->file || doc_has(&options, "clusteredIndex")) return;
-  BSON_APPEND_DOCUMENT_BEGIN(to, "idIndex", &index);
-  BCON_APPEND(&index, "v", BCON_INT32(2), "key", "{", "_id", BCON_INT32(1), "}", "name", "_id_");
-  if (doc_doc(&options, "collation", &collation)) BSON_APPEND_DOCUMENT(&index, "collation", &collation);
-  bson_append_document_end(to, &index);
+  bson_t *index = DOC_BEGIN(to, "idIndex");
+  BCON_APPEND(index, "v", BCON_INT32(2), "key", "{", "_id", BCON_INT32(1), "}", "name", "_id_");
+  if (doc_doc(&options, "collation", &collation)) BSON_APPEND_DOCUMENT(index, "collation", &collation);
+  bson_append_document_end(to, index);
 }
 
 // A collection that arrives from another shard is created with its indexes.
 static void add_first_indexes(struct conversion *x, const struct change *change, const char *ns) {
-  bson_t list, one, spec, o;
+  bson_t list, spec, o;
   bson_iter_t it;
   for (bool more = change_doc_view(change->indexes, &list) && bson_iter_init(&it, &list);
        more && bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    if (!doc_doc(&one, "spec", &spec) || !strcmp(doc_str(&spec, "name", ""), TIME_INDEX_NAME)) continue;
+    const bson_t *one = ITER_DOC(&it);
+    if (!doc_doc(one, "spec", &spec) || !strcmp(doc_str(&spec, "name", ""), TIME_INDEX_NAME)) continue;
     bson_t *doc = begin_command(x, change, ns, "createIndexes", name_in(ns), &o);
     bson_concat(&o, &spec);
     bson_append_document_end(doc, &o);
@@ -151,16 +150,16 @@ static void add_create(struct conversion *x, const struct change *change) {
 static void add_indexes(struct conversion *x, const struct change *change, const char *command, const char *ns,
                         const bson_t *description) {
   bool drops = change->event == CHANGE_EVENT_DROP_INDEXES;
-  bson_t spec, o;
+  bson_t o;
   for (bson_iter_t it = doc_children(description, "indexes"); bson_iter_next(&it);) {
     bson_t *doc = begin_command(x, change, ns, command, name_in(ns), &o);
-    iter_doc(&spec, &it);
+    const bson_t *spec = ITER_DOC(&it);
     if (drops)
-      BSON_APPEND_UTF8(&o, "index", doc_str(&spec, "name", ""));
+      BSON_APPEND_UTF8(&o, "index", doc_str(spec, "name", ""));
     else
-      bson_concat(&o, &spec);
+      bson_concat(&o, spec);
     bson_append_document_end(doc, &o);
-    if (drops) BSON_APPEND_DOCUMENT(doc, "o2", &spec);
+    if (drops) BSON_APPEND_DOCUMENT(doc, "o2", spec);
   }
 }
 
@@ -362,19 +361,18 @@ static void append_operation(const struct operation_doc *d, bson_t *to) {
 
 static void append_apply_ops(const struct conversion *x, const struct operation_doc *from,
                              const struct operation_doc *end, bson_t *out) {
-  bson_t o, one;
   BSON_APPEND_UTF8(out, "op", "c");
   BSON_APPEND_UTF8(out, "ns", "admin.$cmd");
-  BSON_APPEND_DOCUMENT_BEGIN(out, "o", &o);
-  struct bson_array list = BSON_ARRAY_BEGIN(&o, "applyOps");
+  bson_t *o = DOC_BEGIN(out, "o");
+  struct bson_array list = BSON_ARRAY_BEGIN(o, "applyOps");
   for (const struct operation_doc *d = from; d != end; d = d->next) {
-    bson_array_begin_doc(&list, &one);
-    append_operation(d, &one);
-    bson_array_end_doc(&list, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    append_operation(d, one);
+    bson_array_end_doc(&list, one);
   }
-  bson_array_end(&o, &list);
-  if (x->in_transaction && x->part.left) BSON_APPEND_BOOL(&o, "partialTxn", true);
-  bson_append_document_end(out, &o);
+  bson_array_end(o, &list);
+  if (x->in_transaction && x->part.left) BSON_APPEND_BOOL(o, "partialTxn", true);
+  bson_append_document_end(out, o);
   if (x->has_starts && from ? from->of_move : x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
 }
 

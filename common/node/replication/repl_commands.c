@@ -59,10 +59,9 @@ static bool get_config_run(struct request *r, bson_t *reply, struct error *err) 
   if (!needs_config(r, err)) return false;
   const struct repl *repl = request_node(r)->repl;
   bool commitment = doc_bool(r->body, "commitmentStatus", false);
-  bson_t config;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "config", &config);
-  bson_copy_to_excluding_noinit(config_as_shown(r->op->arena, repl_config(repl)), &config, MOVED_FIELD, NULL);
-  bson_append_document_end(reply, &config);
+  bson_t *config = DOC_BEGIN(reply, "config");
+  bson_copy_to_excluding_noinit(config_as_shown(r->op->arena, repl_config(repl)), config, MOVED_FIELD, NULL);
+  bson_append_document_end(reply, config);
   if (commitment) BSON_APPEND_BOOL(reply, "commitmentStatus", config_is_committed(repl));
   return true;
 }

@@ -177,20 +177,19 @@ static bool end_batch(struct request *r, struct cursor *c, const char *batch_nam
                       bson_t *reply, struct error *err) {
   if (keep && !cursor_memory_book(&request_node(r)->cursors->memory, &c->booked, arena_held(c->arena), err))
     return false;
-  bson_t doc, array;
   writer_end(batch, 0);
-  doc_view(&array, batch->data, batch->len);
+  const bson_t *array = DOC_VIEW(batch->data, batch->len);
   if (keep && !c->plans) c->plans = arena_strdup(c->arena, r->plans);
   if (!c->pending_term) c->pending_term = operation_concern(r->op)->pending_term;
   if (keep && !c->id) begin_lease(r, c);
   if (keep) give_back(request_node(r), c);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "cursor", &doc);
-  BSON_APPEND_ARRAY(&doc, batch_name, &array);
-  if (c->describe) c->describe(c->ctx, &array, &doc);
-  BSON_APPEND_INT64(&doc, "id", keep ? c->id : 0);
-  BSON_APPEND_UTF8(&doc, "ns", c->ns);
-  if (c->at_cluster_time) doc_append_ts(&doc, "atClusterTime", c->at_cluster_time);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "cursor");
+  BSON_APPEND_ARRAY(doc, batch_name, array);
+  if (c->describe) c->describe(c->ctx, array, doc);
+  BSON_APPEND_INT64(doc, "id", keep ? c->id : 0);
+  BSON_APPEND_UTF8(doc, "ns", c->ns);
+  if (c->at_cluster_time) doc_append_ts(doc, "atClusterTime", c->at_cluster_time);
+  bson_append_document_end(reply, doc);
   if (!keep) finish(request_node(r), c);
   return true;
 }
@@ -533,12 +532,11 @@ static bool count_untimed(void *ctx, const void *key, size_t len, void *value) {
 void cursors_status(const struct node *n, bson_t *out) {
   int64_t untimed = 0;
   map_each(n->cursors->by_id, count_untimed, &untimed);
-  bson_t open;
   BSON_APPEND_INT64(out, "timedOut", n->cursors->timed_out);
   BSON_APPEND_INT64(out, "totalOpened", n->cursors->opened);
-  BSON_APPEND_DOCUMENT_BEGIN(out, "open", &open);
-  BSON_APPEND_INT64(&open, "noTimeout", untimed);
-  BSON_APPEND_INT64(&open, "pinned", 0);
-  BSON_APPEND_INT64(&open, "total", (int64_t)map_count(n->cursors->by_id));
-  bson_append_document_end(out, &open);
+  bson_t *open = DOC_BEGIN(out, "open");
+  BSON_APPEND_INT64(open, "noTimeout", untimed);
+  BSON_APPEND_INT64(open, "pinned", 0);
+  BSON_APPEND_INT64(open, "total", (int64_t)map_count(n->cursors->by_id));
+  bson_append_document_end(out, open);
 }

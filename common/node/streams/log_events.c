@@ -46,11 +46,10 @@ static bool find_collection(struct reading *r, const struct change *c) {
 
 static void append_ns(bson_t *event, const char *field, const char *ns) {
   const char *dot = strchr(ns, '.');
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(event, field, &doc);
-  bson_append_utf8(&doc, "db", -1, ns, dot ? (int)(dot - ns) : -1);
-  if (dot) BSON_APPEND_UTF8(&doc, "coll", dot + 1);
-  bson_append_document_end(event, &doc);
+  bson_t *doc = DOC_BEGIN(event, field);
+  bson_append_utf8(doc, "db", -1, ns, dot ? (int)(dot - ns) : -1);
+  if (dot) BSON_APPEND_UTF8(doc, "coll", dot + 1);
+  bson_append_document_end(event, doc);
 }
 
 static void append_transaction(const struct reading *r, bson_t *event) {
@@ -214,11 +213,10 @@ static void add_rename(struct reading *r, const struct change *c, const char *fr
   append_head(r, event, "rename", c->uuid, from);
   append_ns(event, "ns", from);
   if (r->x->spec->expanded) {
-    bson_t description;
-    BSON_APPEND_DOCUMENT_BEGIN(event, "operationDescription", &description);
-    append_ns(&description, "to", to);
-    if (c->drop_target) doc_append_uuid(&description, "dropTarget", c->drop_target);
-    bson_append_document_end(event, &description);
+    bson_t *description = DOC_BEGIN(event, "operationDescription");
+    append_ns(description, "to", to);
+    if (c->drop_target) doc_append_uuid(description, "dropTarget", c->drop_target);
+    bson_append_document_end(event, description);
   }
   add(r, event);
 }

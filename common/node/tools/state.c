@@ -76,11 +76,10 @@ void member_settle(struct member_testing *m, bool final) {
 }
 
 void member_append_history(const struct member_testing *m, bson_t *out) {
-  bson_t history;
   BSON_APPEND_UTF8(out, "id", m->tracker->id);
-  BSON_APPEND_DOCUMENT_BEGIN(out, "history", &history);
-  fault_history_export(&m->tracker->injector->history, &history);
-  bson_append_document_end(out, &history);
+  bson_t *history = DOC_BEGIN(out, "history");
+  fault_history_export(&m->tracker->injector->history, history);
+  bson_append_document_end(out, history);
 }
 
 void member_save_records(struct member_testing *m) {

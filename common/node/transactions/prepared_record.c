@@ -11,11 +11,10 @@
 enum { LOCK_RETRY_MS = 5 };
 
 void prepared_append_id(bson_t *doc, const uint8_t lsid[16], int64_t txn_number) {
-  bson_t id;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "_id", &id);
-  doc_append_uuid(&id, "lsid", lsid);
-  BSON_APPEND_INT64(&id, "txnNumber", txn_number);
-  bson_append_document_end(doc, &id);
+  bson_t *id = DOC_BEGIN(doc, "_id");
+  doc_append_uuid(id, "lsid", lsid);
+  BSON_APPEND_INT64(id, "txnNumber", txn_number);
+  bson_append_document_end(doc, id);
 }
 
 // Reserves the record ids of prepared documents and the file ids of prepared collections. If another write received one

@@ -21,11 +21,10 @@ static void describe(const struct transaction *t, bson_t *doc) {
 }
 
 void transaction_describe(const struct request *r, bson_t *doc) {
-  bson_t transaction;
   if (!r->transaction || !r->transaction->arena) return;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "transaction", &transaction);
-  describe(r->transaction, &transaction);
-  bson_append_document_end(doc, &transaction);
+  bson_t *transaction = DOC_BEGIN(doc, "transaction");
+  describe(r->transaction, transaction);
+  bson_append_document_end(doc, transaction);
 }
 
 void transaction_log_end(const struct transaction *t, enum transaction_state state) {

@@ -138,9 +138,8 @@ static bool append_all(struct request *r, const struct names *ids, describer *de
 bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
   struct names ids = {.arena = r->op->arena};
   struct shown shown = shown_by(r->body);
-  bson_t which;
-  iter_doc(&which, &r->first);
-  bool everywhere = doc_bool(&which, "forAllDBs", false), all = everywhere || iter_is_number(&r->first);
+  const bson_t *which = ITER_DOC(&r->first);
+  bool everywhere = doc_bool(which, "forAllDBs", false), all = everywhere || iter_is_number(&r->first);
   if ((all || doc_has(r->body, "filter")) && (shown.privileges || shown.restrictions))
     return error_set(err, ERR_IllegalOperation,
                      "Privileges and restrictions can be shown only for users that the command names");

@@ -75,18 +75,17 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
 }
 
 void let_append_values(bson_t *body, const bson_t *values) {
-  bson_t let, literal;
-  bson_append_document_begin(body, "let", -1, &let);
+  bson_t *let = DOC_BEGIN(body, "let");
   for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UNDEFINED(&it)) { // a missing value: see let_evaluate()
-      bson_append_utf8(&let, bson_iter_key(&it), -1, "$$REMOVE", -1);
+      bson_append_utf8(let, bson_iter_key(&it), -1, "$$REMOVE", -1);
       continue;
     }
-    bson_append_document_begin(&let, bson_iter_key(&it), -1, &literal);
-    doc_append_iter(&literal, "$literal", &it);
-    bson_append_document_end(&let, &literal);
+    bson_t *literal = DOC_BEGIN(let, bson_iter_key(&it));
+    doc_append_iter(literal, "$literal", &it);
+    bson_append_document_end(let, literal);
   }
-  bson_append_document_end(body, &let);
+  bson_append_document_end(body, let);
 }
 
 struct variables *variables_new(struct arena *a, const bson_t *let, int64_t now_ms, struct error *err) {

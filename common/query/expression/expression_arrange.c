@@ -100,9 +100,8 @@ static bool call_sort_array(const struct expr_call *c, bson_value_t *out) {
     *out = array_select(c->v, input, (struct selection){.descending = value_i64(by) < 0, .limit = SIZE_MAX});
     return true;
   }
-  bson_t pattern;
-  doc_view(&pattern, by->value.v_doc.data, by->value.v_doc.data_len);
-  struct sort *sort = sort_parse(c->v->scratch, &pattern, c->v->err);
+  const bson_t *pattern = VALUE_DOC(by);
+  struct sort *sort = sort_parse(c->v->scratch, pattern, c->v->err);
   if (!sort) return false;
   sort_collate(sort, c->v->collation);
   size_t n;
@@ -127,9 +126,8 @@ static bool check_sort_by(struct expr_parser *p, const bson_value_t *by) {
   int64_t direction;
   struct error why = {0};
   if (value_is_doc(by)) {
-    bson_t pattern;
-    doc_view(&pattern, by->value.v_doc.data, by->value.v_doc.data_len);
-    if (!bson_empty(&pattern) && sort_parse(p->arena, &pattern, &why)) return true;
+    const bson_t *pattern = VALUE_DOC(by);
+    if (!bson_empty(pattern) && sort_parse(p->arena, pattern, &why)) return true;
     return error_set(p->err, 2942505, "BadValue: %s",
                      why.code ? why.message : "The sort pattern is empty when it should be a set of fields.");
   }

@@ -143,7 +143,6 @@ static bool parse_set_field(struct expr_parser *p, struct expression *e, const b
 }
 
 static bool call_get_field(const struct expr_call *c, bson_value_t *out) {
-  bson_t doc;
   const bson_value_t *field = &c->args[0], *input = &c->args[1];
   if (!value_is_string(field)) {
     return error_set(c->v->err, 3041704, "$getField requires 'field' to evaluate to type String, but got %s",
@@ -151,8 +150,8 @@ static bool call_get_field(const struct expr_call *c, bson_value_t *out) {
   }
   *out = value_is_nullish(input) && !value_is_missing(input) ? value_null() : value_missing();
   if (!value_is_doc(input) || string_has_nul(field)) return true;
-  doc_view(&doc, input->value.v_doc.data, input->value.v_doc.data_len);
-  if (!doc_value(&doc, field->value.v_utf8.str, out)) *out = value_missing();
+  const bson_t *doc = VALUE_DOC(input);
+  if (!doc_value(doc, field->value.v_utf8.str, out)) *out = value_missing();
   return true;
 }
 
@@ -206,14 +205,13 @@ static bool pair_of(const struct expr_call *c, const bson_value_t *entry, bson_v
     *k = two[0];
     *v = two[1];
   } else {
-    bson_t doc;
-    doc_view(&doc, entry->value.v_doc.data, entry->value.v_doc.data_len);
-    if (bson_count_keys(&doc) != 2) {
+    const bson_t *doc = VALUE_DOC(entry);
+    if (bson_count_keys(doc) != 2) {
       return error_set(err, 40392,
                        "$arrayToObject requires an object keys of 'k' and 'v'. Found incorrect number of keys:%u",
-                       bson_count_keys(&doc));
+                       bson_count_keys(doc));
     }
-    if (!doc_value(&doc, "k", k) || !doc_value(&doc, "v", v)) {
+    if (!doc_value(doc, "k", k) || !doc_value(doc, "v", v)) {
       return error_set(err, 40393,
                        "$arrayToObject requires an object with keys 'k' and 'v'. Missing either or both keys from: %s",
                        value_text(c->v->scratch, entry));
@@ -315,11 +313,10 @@ static bool add_reached(void *values, const bson_value_t *v) {
 // Returns the values that the command `distinct` finds in a document at a path. That command uses it for a view.
 static bool call_distinct_values(const struct expr_call *c, bson_value_t *out) {
   struct bson_array values = {.bson = arena_bson(c->v->scratch)};
-  bson_t doc;
   if (!value_is_doc(&c->args[0]) || !value_is_string(&c->args[1]))
     return error_set(c->v->err, ERR_TypeMismatch, "%s requires a document and a path", c->e->op->name);
-  doc_view(&doc, c->args[0].value.v_doc.data, c->args[0].value.v_doc.data_len);
-  (void)path_each(&doc, c->args[1].value.v_utf8.str, add_reached, &values);
+  const bson_t *doc = VALUE_DOC(&c->args[0]);
+  (void)path_each(doc, c->args[1].value.v_utf8.str, add_reached, &values);
   *out = value_doc(values.bson);
   out->value_type = BSON_TYPE_ARRAY;
   return true;

@@ -16,14 +16,13 @@ static bool take_script(struct expr_parser *p, struct expression *e, const struc
 }
 
 static bool parse_function(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
-  bson_t fields;
   bson_value_t body, args, lang;
   if (!value_is_doc(spec))
     return error_set(p->err, 31260, "$function takes an object, not %s", type_name(spec->value_type));
-  doc_view(&fields, spec->value.v_doc.data, spec->value.v_doc.data_len);
-  if (!doc_value(&fields, "body", &body)) return error_set(p->err, 31261, "$function needs a 'body'");
-  if (!doc_value(&fields, "args", &args)) return error_set(p->err, 31263, "$function needs 'args'");
-  if (!doc_value(&fields, "lang", &lang)) return error_set(p->err, 31418, "$function needs 'lang'");
+  const bson_t *fields = VALUE_DOC(spec);
+  if (!doc_value(fields, "body", &body)) return error_set(p->err, 31261, "$function needs a 'body'");
+  if (!doc_value(fields, "args", &args)) return error_set(p->err, 31263, "$function needs 'args'");
+  if (!doc_value(fields, "lang", &lang)) return error_set(p->err, 31418, "$function needs 'lang'");
   if (!value_equals_text(&lang, "js")) return error_set(p->err, 31419, "the 'lang' of $function must be 'js'");
   e->n = 2;
   e->args = arena_alloc(p->arena, e->n * sizeof(struct expression *));

@@ -340,10 +340,9 @@ static bool binary_subtype(struct evaluation *v, const bson_value_t *subtype, bs
 static bool target_of(struct evaluation *v, const bson_value_t *to, struct target *out) {
   bson_value_t type = *to, subtype = value_missing();
   if (value_is_doc(to)) {
-    bson_t doc;
-    doc_view(&doc, to->value.v_doc.data, to->value.v_doc.data_len);
-    if (!doc_value(&doc, "type", &type)) type = value_missing();
-    if (!doc_value(&doc, "subtype", &subtype)) subtype = value_missing();
+    const bson_t *doc = VALUE_DOC(to);
+    if (!doc_value(doc, "type", &type)) type = value_missing();
+    if (!doc_value(doc, "subtype", &subtype)) subtype = value_missing();
   }
   if (!target_type(v, &type, &out->type)) return false;
   return out->type != BSON_TYPE_BINARY || value_is_missing(&subtype) || binary_subtype(v, &subtype, &out->subtype);

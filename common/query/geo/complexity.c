@@ -43,9 +43,8 @@ static bool collect(struct edges *e, const bson_value_t *v, bool connected) {
   double previous = 0;
   if (!value_is_doc(v) && !value_is_array(v)) return false;
   if (value_is_doc(v)) {
-    bson_t doc;
-    doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-    connected = strcmp(doc_str(&doc, "type", ""), "MultiPoint") != 0;
+    const bson_t *doc = VALUE_DOC(v);
+    connected = strcmp(doc_str(doc, "type", ""), "MultiPoint") != 0;
   }
   for (value_iter(v, &it); e->cost <= MAX_COST && bson_iter_next(&it);) {
     struct lnglat p;

@@ -163,11 +163,11 @@ static const struct {
 static bool read_system(struct reader *r, const bson_t *geometry, bool polygon) {
   static const char winding[] = "urn:x-mongodb:crs:strictwinding:EPSG:4326";
   bson_value_t crs;
-  bson_t view, properties;
+  bson_t properties;
   if (!doc_value(geometry, "crs", &crs)) return true;
   if (!value_is_doc(&crs)) return error_set(r->err, ERR_BadValue, "GeoJSON CRS must be an object");
-  doc_view(&view, crs.value.v_doc.data, crs.value.v_doc.data_len);
-  if (strcmp(doc_str(&view, "type", ""), "name") != 0 || !doc_doc(&view, "properties", &properties))
+  const bson_t *view = VALUE_DOC(&crs);
+  if (strcmp(doc_str(view, "type", ""), "name") != 0 || !doc_doc(view, "properties", &properties))
     return error_set(r->err, ERR_BadValue, "GeoJSON CRS must have field \"type\": \"name\" and \"properties\"");
   const char *name = doc_str(&properties, "name", "");
   r->winding = strcmp(name, winding) == 0;
@@ -178,14 +178,13 @@ static bool read_system(struct reader *r, const bson_t *geometry, bool polygon) 
 }
 
 static bool read_geojson(struct reader *r, const bson_value_t *v) {
-  bson_t geometry;
-  doc_view(&geometry, v->value.v_doc.data, v->value.v_doc.data_len);
-  const char *type = doc_str(&geometry, "type", "");
+  const bson_t *geometry = VALUE_DOC(v);
+  const char *type = doc_str(geometry, "type", "");
   for (size_t i = 0; i < sizeof GEOJSON / sizeof *GEOJSON; i++) {
     if (strcmp(GEOJSON[i].name, type) != 0) continue;
     bson_value_t parts;
-    if (!doc_value(&geometry, GEOJSON[i].field, &parts)) parts = value_missing();
-    return read_system(r, &geometry, GEOJSON[i].read == read_polygon) && GEOJSON[i].read(r, &parts);
+    if (!doc_value(geometry, GEOJSON[i].field, &parts)) parts = value_missing();
+    return read_system(r, geometry, GEOJSON[i].read == read_polygon) && GEOJSON[i].read(r, &parts);
   }
   return error_set(r->err, ERR_BadValue, "unknown GeoJSON type: %s", type);
 }

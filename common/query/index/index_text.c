@@ -79,10 +79,9 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
   for (size_t i = 1; i < n; i++) {
     if (!by_path(&weights[i - 1], &weights[i])) weights[i] = weights[i - 1]; // the first weight of a path counts
   }
-  bson_t sorted;
-  bson_append_document_begin(made, "weights", -1, &sorted);
-  for (size_t i = 0; i < n; i++) doc_append_value(&sorted, weights[i].path, &weights[i].value);
-  bson_append_document_end(made, &sorted);
+  bson_t *sorted = DOC_BEGIN(made, "weights");
+  for (size_t i = 0; i < n; i++) doc_append_value(sorted, weights[i].path, &weights[i].value);
+  bson_append_document_end(made, sorted);
   return true;
 }
 

@@ -75,9 +75,8 @@ static void add_paths(struct arena *a, struct wildcard *w, const char *prefix, c
   for (bson_iter_t it = doc_iter(projection); bson_iter_next(&it);) {
     const char *path = arena_printf(a, "%s%s", prefix, bson_iter_key(&it));
     if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
-      bson_t inner;
-      iter_doc(&inner, &it);
-      add_paths(a, w, arena_printf(a, "%s.", path), &inner);
+      const bson_t *inner = ITER_DOC(&it);
+      add_paths(a, w, arena_printf(a, "%s.", path), inner);
     } else if (!strcmp(path, "_id")) {
       w->id = bson_iter_as_bool(&it);
     } else {
@@ -155,10 +154,8 @@ static bool add_document(struct extraction *x, const bson_t *doc);
 
 // Adds the keys of a field or an element. A document that has fields is not a value itself.
 static bool add_value(struct extraction *x, bson_iter_t *it) {
-  bson_t child;
-  iter_doc(&child, it);
-  return BSON_ITER_HOLDS_DOCUMENT(it) && !bson_empty(&child) ? add_document(x, &child)
-                                                             : add_key(x, bson_iter_value(it));
+  const bson_t *child = ITER_DOC(it);
+  return BSON_ITER_HOLDS_DOCUMENT(it) && !bson_empty(child) ? add_document(x, child) : add_key(x, bson_iter_value(it));
 }
 
 // An array's elements have its path; one that is an array itself is a value.
@@ -173,13 +170,12 @@ static bool add_array(struct extraction *x, const bson_t *array) {
 }
 
 static bool add_document(struct extraction *x, const bson_t *doc) {
-  bson_t child;
   size_t parent_len = x->path.len;
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     if (parent_len) buf_add_byte(&x->path, '.');
     buf_add(&x->path, bson_iter_key(&it), bson_iter_key_len(&it));
-    iter_doc(&child, &it);
-    if (!(BSON_ITER_HOLDS_ARRAY(&it) ? add_array(x, &child) : add_value(x, &it))) return false;
+    const bson_t *child = ITER_DOC(&it);
+    if (!(BSON_ITER_HOLDS_ARRAY(&it) ? add_array(x, child) : add_value(x, &it))) return false;
     x->path.len = parent_len;
     x->path.data[parent_len] = 0;
   }
@@ -265,7 +261,6 @@ static bool check_others(struct arena *a, const bson_t *key, const bson_t *proje
 static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *key, const char *field,
                              struct error *err) {
   bson_iter_t it;
-  bson_t projection;
   bool compound = bson_count_keys(key) > 1, all = !strcmp(field, "$**");
   if (!doc_get(spec, "wildcardProjection", &it))
     return !compound || !all ||
@@ -274,19 +269,19 @@ static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *
   if (!BSON_ITER_HOLDS_DOCUMENT(&it))
     return error_set(err, ERR_TypeMismatch, "The field 'wildcardProjection' must be a non-empty object, but got %s",
                      type_name(bson_iter_type(&it)));
-  iter_doc(&projection, &it);
+  const bson_t *projection = ITER_DOC(&it);
   if (!all)
     return error_set(err, ERR_FailedToParse,
                      "The field 'wildcardProjection' is only allowed when 'key' is {\"$**\": \u00b11}");
-  if (bson_empty(&projection))
+  if (bson_empty(projection))
     return error_set(err, ERR_FailedToParse, "The 'wildcardProjection' field can't be an empty object");
   struct projection *p =
-      projection_parse(a, &projection, false, NULL, &(struct match_options){.budget = memory_budget_new(a)}, err);
+      projection_parse(a, projection, false, NULL, &(struct match_options){.budget = memory_budget_new(a)}, err);
   if (!p) return error_prefix(err, "Failed to parse projection: wildcardProjection");
   if (projection_evaluates(p))
     return error_set(err, 51271,
                      "Bad projection specification, cannot use computed fields when parsing a wildcardProjection");
-  return !compound || check_others(a, key, &projection, err);
+  return !compound || check_others(a, key, projection, err);
 }
 
 // The pattern's one field that is a wildcard, below which none of the others may be.

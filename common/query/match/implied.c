@@ -164,18 +164,17 @@ static bool joins_next(const struct term *t) {
 
 // Writes consecutive equalities of an $or as one $in, whose parsed form is far smaller. Leaves *t at the last of them.
 static bool write_in(struct derivation *d, const struct term **t, bson_t *out) {
-  bson_t condition;
   bool ok;
-  bson_append_document_begin(out, unwrapped(*t)->path, -1, &condition);
-  struct bson_array values = BSON_ARRAY_BEGIN(&condition, "$in");
+  bson_t *condition = DOC_BEGIN(out, unwrapped(*t)->path);
+  struct bson_array values = BSON_ARRAY_BEGIN(condition, "$in");
   for (;; *t = (*t)->next) {
     bson_array_add_value(&values, unwrapped(*t)->value);
     ok = budget_spend(d->options->budget, 1, d->err);
     if (!ok || !joins_next(*t) || d->written + values.bson->len > DOC_MAX_BYTES) break;
   }
   d->written += values.bson->len;
-  bson_array_end(&condition, &values);
-  bson_append_document_end(out, &condition);
+  bson_array_end(condition, &values);
+  bson_append_document_end(out, condition);
   return ok;
 }
 
@@ -183,15 +182,14 @@ static bool write_in(struct derivation *d, const struct term **t, bson_t *out) {
 static bool write_operands(struct derivation *d, const struct term *list, struct bson_array *out) {
   bool ok = true;
   for (const struct term *t = list->first; ok && t; t = t->next) {
-    bson_t operand;
     if (unwrapped(t)->kind == list->kind) {
       ok = write_operands(d, unwrapped(t), out);
       continue;
     }
-    bson_array_begin_doc(out, &operand);
+    bson_t *operand = BSON_ARRAY_BEGIN_DOC(out);
     bool joins = list->kind == TERM_OR && joins_next(t) && d->written <= DOC_MAX_BYTES;
-    ok = joins ? write_in(d, &t, &operand) : write_term(d, unwrapped(t), &operand);
-    bson_array_end_doc(out, &operand);
+    ok = joins ? write_in(d, &t, operand) : write_term(d, unwrapped(t), operand);
+    bson_array_end_doc(out, operand);
   }
   return ok;
 }
@@ -206,11 +204,10 @@ static bool write_term(struct derivation *d, const struct term *t, bson_t *out) 
   if (t->kind == TERM_FALSE) {
     BSON_APPEND_INT32(out, "$alwaysFalse", 1);
   } else if (d->written <= DOC_MAX_BYTES) { // many comparisons can repeat one large variable
-    bson_t condition;
-    bson_append_document_begin(out, t->path, -1, &condition);
-    doc_append_value(&condition, t->comparison, &t->value);
-    d->written += condition.len;
-    bson_append_document_end(out, &condition);
+    bson_t *condition = DOC_BEGIN(out, t->path);
+    doc_append_value(condition, t->comparison, &t->value);
+    d->written += condition->len;
+    bson_append_document_end(out, condition);
   }
   return budget_spend(d->options->budget, 2, d->err);
 }

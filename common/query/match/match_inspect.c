@@ -20,9 +20,8 @@ static bool fixes(const struct match_node *n, const char *path, bson_value_t *ou
   }
   size_t len = strlen(n->path);
   if (!value_is_doc(&n->value) || strncmp(n->path, path, len) != 0 || path[len] != '.') return false;
-  bson_t inside;
-  doc_view(&inside, n->value.value.v_doc.data, n->value.value.v_doc.data_len);
-  return path_get(&inside, path + len + 1, out);
+  const bson_t *inside = VALUE_DOC(&n->value);
+  return path_get(inside, path + len + 1, out);
 }
 
 bool match_equality(const struct match *m, const char *path, bson_value_t *out) {
@@ -123,15 +122,15 @@ bool match_sort(struct match_node *n, struct error *err) {
 }
 
 static void describe_list(const struct match_node *n, const char *name, bson_t *out) {
-  bson_t array, child;
+  bson_t array;
   bson_append_array_begin(out, name, -1, &array);
   for (size_t i = 0; i < n->n; i++) {
     char key[16];
     const char *k;
     bson_uint32_to_string((uint32_t)i, &k, key, sizeof key);
-    bson_append_document_begin(&array, k, -1, &child);
-    match_describe_node(n->children[i], &child);
-    bson_append_document_end(&array, &child);
+    bson_t *child = DOC_BEGIN(&array, k);
+    match_describe_node(n->children[i], child);
+    bson_append_document_end(&array, child);
   }
   bson_append_array_end(out, &array);
 }
@@ -184,17 +183,16 @@ static void append_in(const struct match_node *n, bson_t *out) {
 
 // Conditions on one path joined in one operator document.
 static void describe_operators(const struct match_node *n, const char *name, bson_t *out) {
-  bson_t inside;
-  bson_append_document_begin(out, name, -1, &inside);
+  bson_t *inside = DOC_BEGIN(out, name);
   for (size_t i = 0; i < n->n; i++) {
     const struct match_node *child = n->children[i];
     if (child->kind == MATCH_AND) {
-      for (size_t k = 0; k < child->n; k++) describe_operator(child->children[k], &inside);
+      for (size_t k = 0; k < child->n; k++) describe_operator(child->children[k], inside);
     } else {
-      describe_operator(child, &inside);
+      describe_operator(child, inside);
     }
   }
-  bson_append_document_end(out, &inside);
+  bson_append_document_end(out, inside);
 }
 
 // {$gt: 5}, what stands behind the path.

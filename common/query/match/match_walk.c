@@ -142,10 +142,9 @@ static bool evaluate_schema(const struct match_node *n, const struct subject *s)
 
 // It is not inlined, because a bson_t needs an aligned stack frame.
 __attribute__((noinline)) static bool evaluate_whole(const struct match_node *n, const struct subject *s) {
-  bson_t doc;
   if (s->mode != OF_DOCUMENT) return false;
-  doc_view(&doc, s->data, s->len);
-  return n->kind == MATCH_NEAR ? match_test_near(n, &doc) : match_test_text(n, &doc);
+  const bson_t *doc = DOC_VIEW(s->data, s->len);
+  return n->kind == MATCH_NEAR ? match_test_near(n, doc) : match_test_text(n, doc);
 }
 
 static inline bool is_same_part(const struct path_part *a, const struct path_part *b) {

@@ -140,29 +140,28 @@ bson_value_t number_sum_save(const struct number_sum *s, struct arena *a) {
 }
 
 bool number_sum_merge(struct number_sum *s, const bson_value_t *saved) {
-  bson_t doc;
   bson_value_t decimals;
   s->joined = true;
   if (value_is_number(saved)) number_sum_add(s, saved);
   if (!value_is_array(saved)) return value_is_number(saved);
-  doc_view(&doc, saved->value.v_doc.data, saved->value.v_doc.data_len);
-  if (bson_count_keys(&doc) == 3) {
+  const bson_t *doc = VALUE_DOC(saved);
+  if (bson_count_keys(doc) == 3) {
     for (bson_iter_t it = value_elements(saved); bson_iter_next(&it);) {
       if (!iter_is_number(&it)) return false;
       number_sum_add(s, bson_iter_value(&it));
     }
     return true;
   }
-  if (bson_count_keys(&doc) < 6) return false;
-  bson_type_t type = (bson_type_t)doc_i64(&doc, "0", 0);
+  if (bson_count_keys(doc) < 6) return false;
+  bson_type_t type = (bson_type_t)doc_i64(doc, "0", 0);
   if (type == BSON_TYPE_EOD) return true;
   widen(s, type);
-  s->integers += (__int128)doc_i64(&doc, "2", 0) * ((__int128)1 << 64) + (uint64_t)doc_i64(&doc, "1", 0);
-  double plain = s->plain + doc_double(&doc, "5", 0);
-  add_double(s, doc_double(&doc, "3", 0));
-  add_double(s, doc_double(&doc, "4", 0));
+  s->integers += (__int128)doc_i64(doc, "2", 0) * ((__int128)1 << 64) + (uint64_t)doc_i64(doc, "1", 0);
+  double plain = s->plain + doc_double(doc, "5", 0);
+  add_double(s, doc_double(doc, "3", 0));
+  add_double(s, doc_double(doc, "4", 0));
   s->plain = plain;
-  if (doc_value(&doc, "6", &decimals) && decimals.value_type == BSON_TYPE_DECIMAL128) {
+  if (doc_value(doc, "6", &decimals) && decimals.value_type == BSON_TYPE_DECIMAL128) {
     add_decimal(s, decimals.value.v_decimal128);
   }
   return true;

@@ -11,9 +11,8 @@ static const char *first_of(const struct stage *s) {
   }
   if (!stage_is(s, "$group")) return NULL;
   for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
-    bson_t accumulator;
-    iter_doc(&accumulator, &it);
-    if (strcmp(bson_iter_key(&it), "_id") != 0 && !doc_has(&accumulator, "$first")) return NULL;
+    const bson_t *accumulator = ITER_DOC(&it);
+    if (strcmp(bson_iter_key(&it), "_id") != 0 && !doc_has(accumulator, "$first")) return NULL;
   }
   bson_value_t id = stage_option(s, "_id");
   return group_single_path(&id);

@@ -59,11 +59,10 @@ void depend_on_expression(struct dependencies *d, const bson_value_t *spec) {
   if (!value_is_doc(spec) && !value_is_array(spec)) return;
   for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    bson_t arguments;
-    iter_doc(&arguments, &it);
+    const bson_t *arguments = ITER_DOC(&it);
     if (strcmp(name, "$literal") == 0) continue;
-    if (strcmp(name, "sortBy") == 0) depend_on_sort(d, &arguments); // of $top and its kin, of windows
-    d->whole |= strcmp(name, "$getField") == 0 && !doc_has(&arguments, "input");
+    if (strcmp(name, "sortBy") == 0) depend_on_sort(d, arguments); // of $top and its kin, of windows
+    d->whole |= strcmp(name, "$getField") == 0 && !doc_has(arguments, "input");
     d->unsteady |= strcmp(name, "$rand") == 0 || strcmp(name, "$meta") == 0 || strcmp(name, "$function") == 0;
     depend_on_expression(d, bson_iter_value(&it));
   }

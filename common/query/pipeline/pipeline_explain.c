@@ -24,23 +24,22 @@ void stage_describe_spec(const char *name, const bson_value_t *spec, bson_t *out
   } else if (!strcmp(name, "$unwind") && spec->value_type == BSON_TYPE_UTF8) {
     BCON_APPEND(out, name, "{", "path", BCON_UTF8(spec->value.v_utf8.str), "}");
   } else if (!strcmp(name, "$sample") && spec->value_type == BSON_TYPE_DOCUMENT) {
-    bson_t options;
-    doc_view(&options, spec->value.v_doc.data, spec->value.v_doc.data_len);
-    BCON_APPEND(out, name, "{", "size", BCON_INT64(doc_i64(&options, "size", 0)), "}");
+    const bson_t *options = VALUE_DOC(spec);
+    BCON_APPEND(out, name, "{", "size", BCON_INT64(doc_i64(options, "size", 0)), "}");
   } else {
     doc_append_value(out, name, spec);
   }
 }
 
 static void describe_facets(const struct stage *s, bson_t *out) {
-  bson_t facets, stages;
-  BSON_APPEND_DOCUMENT_BEGIN(out, s->type->name, &facets);
+  bson_t stages;
+  bson_t *facets = DOC_BEGIN(out, s->type->name);
   for (const struct facet *f = stage_facets_of(s); f; f = f->next) {
-    BSON_APPEND_ARRAY_BEGIN(&facets, f->name, &stages);
+    BSON_APPEND_ARRAY_BEGIN(facets, f->name, &stages);
     pipeline_describe(f->pipeline, &stages);
-    bson_append_array_end(&facets, &stages);
+    bson_append_array_end(facets, &stages);
   }
-  bson_append_document_end(out, &facets);
+  bson_append_document_end(out, facets);
 }
 
 static void describe_effort(const struct spill *spill, struct stage_effort effort, bson_t *out) {
@@ -58,17 +57,16 @@ void pipeline_describe(const struct pipeline *p, bson_t *array) {
   struct stage_effort effort = p->source_effort;
   for (size_t i = p->first; i < p->n; i++) {
     const struct stage *s = p->stages[i];
-    bson_t stage;
-    bson_array_begin_doc(&stages, &stage);
+    bson_t *stage = BSON_ARRAY_BEGIN_DOC(&stages);
     if (stage_facets_of(s))
-      describe_facets(s, &stage);
+      describe_facets(s, stage);
     else if (s->type->describe)
-      s->type->describe(s, &stage);
+      s->type->describe(s, stage);
     else
-      stage_describe_spec(s->type->name, &s->spec, &stage);
+      stage_describe_spec(s->type->name, &s->spec, stage);
     if (s->type->next && !s->absorbed) effort = s->effort; // else it passes on what it gets
-    if (p->watched) describe_effort(&s->spill, effort, &stage);
-    bson_array_end_doc(&stages, &stage);
+    if (p->watched) describe_effort(&s->spill, effort, stage);
+    bson_array_end_doc(&stages, stage);
   }
 }
 

@@ -34,11 +34,10 @@ static struct stages behind(struct stages list, size_t n) {
 static void append(struct half *to, const char *name, bson_value_t spec) {
   char text[16];
   const char *key;
-  bson_t stage;
   bson_uint32_to_string(to->n++, &key, text, sizeof text);
-  bson_append_document_begin(to->stages, key, -1, &stage);
-  doc_append_value(&stage, name, &spec);
-  bson_append_document_end(to->stages, &stage);
+  bson_t *stage = DOC_BEGIN(to->stages, key);
+  doc_append_value(stage, name, &spec);
+  bson_append_document_end(to->stages, stage);
 }
 
 static void append_stage(struct half *to, const struct stage *s) {

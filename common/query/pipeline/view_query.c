@@ -38,10 +38,9 @@ bool view_of_error(struct arena *a, const struct error *err, struct resolved_vie
 // --- the command ---
 
 static void add_stage(struct bson_array *to, const char *name, const bson_value_t *v) {
-  bson_t stage;
-  bson_array_begin_doc(to, &stage);
-  doc_append_value(&stage, name, v);
-  bson_array_end_doc(to, &stage);
+  bson_t *stage = BSON_ARRAY_BEGIN_DOC(to);
+  doc_append_value(stage, name, v);
+  bson_array_end_doc(to, stage);
 }
 
 static void add_all(struct bson_array *to, const bson_t *array) {
@@ -151,16 +150,15 @@ static void add_common(bson_t *to, const bson_t *command) {
 }
 
 static void add_cursor(bson_t *to, const bson_t *command) {
-  bson_t cursor;
   bson_iter_t it;
   if (doc_get(command, "cursor", &it)) {
     doc_append_iter(to, NULL, &it);
     return;
   }
-  BSON_APPEND_DOCUMENT_BEGIN(to, "cursor", &cursor);
+  bson_t *cursor = DOC_BEGIN(to, "cursor");
   if (doc_get(command, "batchSize", &it) && !doc_bool(command, "singleBatch", false))
-    doc_append_iter(&cursor, NULL, &it);
-  bson_append_document_end(to, &cursor);
+    doc_append_iter(cursor, NULL, &it);
+  bson_append_document_end(to, cursor);
 }
 
 static const char *name_of(const bson_t *command) {
@@ -201,10 +199,9 @@ bool view_command(struct arena *a, const bson_t *command, const struct resolved_
   if (v->collation) {
     BSON_APPEND_DOCUMENT(body, "collation", v->collation);
   } else {
-    bson_t simple;
-    BSON_APPEND_DOCUMENT_BEGIN(body, "collation", &simple);
-    BSON_APPEND_UTF8(&simple, "locale", "simple");
-    bson_append_document_end(body, &simple);
+    bson_t *simple = DOC_BEGIN(body, "collation");
+    BSON_APPEND_UTF8(simple, "locale", "simple");
+    bson_append_document_end(body, simple);
   }
   add_common(body, command);
   *out = body;
@@ -221,20 +218,19 @@ static bool belongs_to_reply(const char *name) {
 void reply_named(const bson_t *from, const char *ns, bson_t *to) {
   bson_iter_t field;
   for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
-    bson_t cursor;
     if (belongs_to_reply(bson_iter_key(&it))) continue;
     if (strcmp(bson_iter_key(&it), "cursor") != 0 || !bson_iter_recurse(&it, &field)) {
       doc_append_iter(to, NULL, &it);
       continue;
     }
-    BSON_APPEND_DOCUMENT_BEGIN(to, "cursor", &cursor);
+    bson_t *cursor = DOC_BEGIN(to, "cursor");
     while (bson_iter_next(&field)) {
       if (!strcmp(bson_iter_key(&field), "ns"))
-        BSON_APPEND_UTF8(&cursor, "ns", ns);
+        BSON_APPEND_UTF8(cursor, "ns", ns);
       else
-        doc_append_iter(&cursor, NULL, &field);
+        doc_append_iter(cursor, NULL, &field);
     }
-    bson_append_document_end(to, &cursor);
+    bson_append_document_end(to, cursor);
   }
 }
 

@@ -39,15 +39,14 @@ void schema_explain(const struct schema *s, size_t *room, const bson_value_t *v,
 
   for (size_t i = 0; i < s->n && *room && schema_continues(s); i++) {
     const struct rule *r = &s->rules[i];
-    bson_t one;
     if (r->keyword->holds(r, v) || is_idle(r)) continue;
     size_t size = schema_size(v) + schema_size(&r->arg) + WORDS;
     *room = *room > size ? *room - size : 0;
     if (!*room) return;
-    bson_array_begin_doc(&list, &one);
-    BSON_APPEND_UTF8(&one, "operatorName", r->keyword->name);
-    r->keyword->explain(r, room, v, &one);
-    bson_array_end_doc(&list, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_UTF8(one, "operatorName", r->keyword->name);
+    r->keyword->explain(r, room, v, one);
+    bson_array_end_doc(&list, one);
   }
 }
 
@@ -59,10 +58,9 @@ void schema_append_texts(const struct schema *s, bson_t *out) {
 }
 
 static void append_specified(const struct rule *r, bson_t *out) {
-  bson_t specified;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "specifiedAs", &specified);
-  doc_append_value(&specified, r->keyword->name, &r->arg);
-  bson_append_document_end(out, &specified);
+  bson_t *specified = DOC_BEGIN(out, "specifiedAs");
+  doc_append_value(specified, r->keyword->name, &r->arg);
+  bson_append_document_end(out, specified);
 }
 
 // --- values ---
@@ -79,12 +77,11 @@ void explain_type(const struct rule *r, size_t *room, const bson_value_t *v, bso
 }
 
 void explain_bound(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t specified;
   const char *exclusive = strcmp(r->keyword->name, "minimum") ? "exclusiveMaximum" : "exclusiveMinimum";
-  BSON_APPEND_DOCUMENT_BEGIN(out, "specifiedAs", &specified);
-  doc_append_value(&specified, r->keyword->name, &r->arg);
-  if (doc_has(r->schema->spec, exclusive)) BSON_APPEND_BOOL(&specified, exclusive, r->exclusive);
-  bson_append_document_end(out, &specified);
+  bson_t *specified = DOC_BEGIN(out, "specifiedAs");
+  doc_append_value(specified, r->keyword->name, &r->arg);
+  if (doc_has(r->schema->spec, exclusive)) BSON_APPEND_BOOL(specified, exclusive, r->exclusive);
+  bson_append_document_end(out, specified);
   BSON_APPEND_UTF8(out, "reason", r->keyword->reason);
   doc_append_value(out, "consideredValue", v);
 }
@@ -116,7 +113,6 @@ static void explain_each(const struct schema *s, size_t *room, const bson_value_
 }
 
 void explain_items(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t one;
   if (value_is_doc(&r->arg)) {
     explain_each(r->schemas[0], room, v, 0, "At least one item did not match the sub-schema", out);
     return;
@@ -125,10 +121,10 @@ void explain_items(const struct rule *r, size_t *room, const bson_value_t *v, bs
   bson_iter_t it = value_elements(v);
   for (size_t i = 0; i < r->n && bson_iter_next(&it); i++) {
     if (schema_accepts(r->schemas[i], bson_iter_value(&it))) continue;
-    bson_array_begin_doc(&list, &one);
-    BSON_APPEND_INT64(&one, "itemIndex", (int64_t)i);
-    append_failures(r->schemas[i], room, bson_iter_value(&it), &one);
-    bson_array_end_doc(&list, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_INT64(one, "itemIndex", (int64_t)i);
+    append_failures(r->schemas[i], room, bson_iter_value(&it), one);
+    bson_array_end_doc(&list, one);
   }
   bson_array_end(out, &list);
 }
@@ -163,35 +159,33 @@ void explain_required(const struct rule *r, size_t *room, const bson_value_t *v,
 }
 
 void explain_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t one;
   struct bson_array list = BSON_ARRAY_BEGIN(out, "propertiesNotSatisfied");
   for (size_t i = 0; i < r->n; i++) {
     bson_value_t property;
     const struct named_schema *d = &r->named[i];
     if (!schema_property(r->schema, v, d->name, &property) || schema_accepts(d->value, &property)) continue;
-    bson_array_begin_doc(&list, &one);
-    BSON_APPEND_UTF8(&one, "propertyName", d->name);
-    schema_append_texts(d->value, &one);
-    append_failures(d->value, room, &property, &one);
-    bson_array_end_doc(&list, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_UTF8(one, "propertyName", d->name);
+    schema_append_texts(d->value, one);
+    append_failures(d->value, room, &property, one);
+    bson_array_end_doc(&list, one);
   }
   bson_array_end(out, &list);
 }
 
 // Of each pattern the first property that fails.
 void explain_pattern_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t one;
   struct bson_array list = BSON_ARRAY_BEGIN(out, "details");
   for (size_t i = 0; i < r->n && schema_continues(r->schema); i++) {
     for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
       const struct named_schema *d = &r->named[i];
       if (!schema_pattern_names(r->schema, d, bson_iter_key(&it)) || schema_accepts(d->value, bson_iter_value(&it)))
         continue;
-      bson_array_begin_doc(&list, &one);
-      BSON_APPEND_UTF8(&one, "propertyName", bson_iter_key(&it));
-      BSON_APPEND_UTF8(&one, "regexMatched", d->name);
-      append_failures(d->value, room, bson_iter_value(&it), &one);
-      bson_array_end_doc(&list, &one);
+      bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+      BSON_APPEND_UTF8(one, "propertyName", bson_iter_key(&it));
+      BSON_APPEND_UTF8(one, "regexMatched", d->name);
+      append_failures(d->value, room, bson_iter_value(&it), one);
+      bson_array_end_doc(&list, one);
       break;
     }
   }
@@ -227,20 +221,19 @@ void explain_property_count(const struct rule *r, size_t *room, const bson_value
 }
 
 void explain_dependencies(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t one;
   struct bson_array list = BSON_ARRAY_BEGIN(out, "failingDependencies");
   for (size_t i = 0; i < r->n; i++) {
     const struct named_schema *d = &r->named[i];
     if (schema_dependency_holds(r->schema, d, v)) continue;
-    bson_array_begin_doc(&list, &one);
-    BSON_APPEND_UTF8(&one, "conditionalProperty", d->name);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_UTF8(one, "conditionalProperty", d->name);
     if (d->value) {
-      append_failures(d->value, room, v, &one);
+      append_failures(d->value, room, v, one);
     } else {
       bson_value_t names = value_array(d->required);
-      append_missing(r->schema, v, &names, &one);
+      append_missing(r->schema, v, &names, one);
     }
-    bson_array_end_doc(&list, &one);
+    bson_array_end_doc(&list, one);
   }
   bson_array_end(out, &list);
 }
@@ -248,15 +241,14 @@ void explain_dependencies(const struct rule *r, size_t *room, const bson_value_t
 // --- schemas together ---
 
 void explain_schemas(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t one;
   struct bson_array list = BSON_ARRAY_BEGIN(out, "schemasNotSatisfied");
   for (size_t i = 0; i < r->n && *room && schema_continues(r->schema); i++) {
     if (schema_accepts(r->schemas[i], v)) continue;
-    bson_array_begin_doc(&list, &one);
-    BSON_APPEND_INT32(&one, "index", (int32_t)i);
-    schema_append_texts(r->schemas[i], &one);
-    append_failures(r->schemas[i], room, v, &one);
-    bson_array_end_doc(&list, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_INT32(one, "index", (int32_t)i);
+    schema_append_texts(r->schemas[i], one);
+    append_failures(r->schemas[i], room, v, one);
+    bson_array_end_doc(&list, one);
   }
   bson_array_end(out, &list);
 }

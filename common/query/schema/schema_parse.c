@@ -115,11 +115,10 @@ static bool parse_count(struct schema_parser *p, struct rule *r, const bson_valu
 // --- encrypted values ---
 
 static bool parse_encrypt(struct schema_parser *p, struct rule *r, const bson_value_t *arg) {
-  bson_t options;
   bson_iter_t it;
   if (!value_is_doc(arg)) return wrong_type(p, r, "an object");
-  doc_view(&options, arg->value.v_doc.data, arg->value.v_doc.data_len);
-  if (!doc_get(&options, "bsonType", &it)) return true;
+  const bson_t *options = VALUE_DOC(arg);
+  if (!doc_get(options, "bsonType", &it)) return true;
   if (!BSON_ITER_HOLDS_ARRAY(&it)) return add_type(p, r, bson_iter_value(&it));
   for (bson_iter_t name = iter_children(&it); bson_iter_next(&name);)
     if (!add_type(p, r, bson_iter_value(&name))) return false;

@@ -254,10 +254,9 @@ bool schema_additional_items_holds(const struct rule *r, const bson_value_t *v) 
 // --- objects ---
 
 bool schema_property(const struct schema *s, const bson_value_t *object, const char *name, bson_value_t *out) {
-  bson_t doc;
   if (!schema_continues(s)) return false;
-  doc_view(&doc, object->value.v_doc.data, object->value.v_doc.data_len);
-  return strchr(name, '.') ? path_get(&doc, name, out) : doc_value(&doc, name, out);
+  const bson_t *doc = VALUE_DOC(object);
+  return strchr(name, '.') ? path_get(doc, name, out) : doc_value(doc, name, out);
 }
 
 bool schema_has(const struct schema *s, const bson_value_t *object, const char *name) {

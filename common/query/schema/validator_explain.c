@@ -278,9 +278,8 @@ static void explain_list(struct explanation *e, const struct clause *c, bool tur
   BSON_APPEND_UTF8(out, "operatorName", c->name);
   struct bson_array list = BSON_ARRAY_BEGIN(out, inside ? "clausesSatisfied" : "clausesNotSatisfied");
   for (bson_iter_t it = value_elements(c->arg); bson_iter_next(&it) && e->room; index++) {
-    bson_t filter;
-    iter_doc(&filter, &it);
-    if (holds(e, &filter) != inside) continue;
+    const bson_t *filter = ITER_DOC(&it);
+    if (holds(e, filter) != inside) continue;
     begin_entry(&list, index, &entry, &details);
     explain_object(e, bson_iter_value(&it), inside, &details);
     end_entry(&list, &entry, &details);
@@ -352,14 +351,13 @@ static void explain_object(struct explanation *e, const bson_value_t *filter, bo
 // --- the whole ---
 
 static void append_note(int32_t code, const char *text, bson_t *out) {
-  bson_t details;
   char name[24];
   BSON_APPEND_UTF8(out, "note", "failed to generate document validation error");
-  BSON_APPEND_DOCUMENT_BEGIN(out, "details", &details);
-  BSON_APPEND_INT32(&details, "code", code);
-  BSON_APPEND_UTF8(&details, "codeName", error_code_name(code, name));
-  BSON_APPEND_UTF8(&details, "errmsg", text);
-  bson_append_document_end(out, &details);
+  bson_t *details = DOC_BEGIN(out, "details");
+  BSON_APPEND_INT32(details, "code", code);
+  BSON_APPEND_UTF8(details, "codeName", error_code_name(code, name));
+  BSON_APPEND_UTF8(details, "errmsg", text);
+  bson_append_document_end(out, details);
 }
 
 void validator_explain(struct arena *a, const bson_t *filter, const struct match_options *o, const bson_t *doc,

@@ -365,15 +365,14 @@ static bson_type_t put_value(struct writer *w, JSValue value, bool was_int) {
 bool convert_to_bson(JSContext *js, JSValue value, struct converted *out) {
   static const uint8_t head[] = {0, 0, 0, 0, BSON_TYPE_EOD, 'v', 0}; // of the document {v: value}
   struct writer w = {.js = js};
-  bson_t holder;
   bson_type_t type = put(&w, head, sizeof head) ? put_value(&w, value, false) : BSON_TYPE_EOD;
   bool ok = type != BSON_TYPE_EOD && put(&w, "", 1);
   *out = (struct converted){.value = value_missing(), .js = js, .data = w.data};
   if (!ok) return false;
   w.data[sizeof(int32_t)] = (uint8_t)type;
   set_length(&w, 0, w.len);
-  doc_view(&holder, w.data, w.len);
-  (void)doc_value(&holder, "v", &out->value);
+  const bson_t *holder = DOC_VIEW(w.data, w.len);
+  (void)doc_value(holder, "v", &out->value);
   return true;
 }
 

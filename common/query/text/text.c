@@ -133,11 +133,10 @@ static bool walk_value(struct walk *w, const bson_value_t *v, const struct langu
 
 // Recurses as deep as documents nest.
 static bool walk_document(struct walk *w, const bson_value_t *doc, const struct language *language) {
-  bson_t view;
   size_t parent_len = w->path.len;
-  doc_view(&view, doc->value.v_doc.data, doc->value.v_doc.data_len);
-  if (!language_of(w, &view, &language)) return false;
-  for (bson_iter_t it = doc_iter(&view); bson_iter_next(&it);) {
+  const bson_t *view = VALUE_DOC(doc);
+  if (!language_of(w, view, &language)) return false;
+  for (bson_iter_t it = doc_iter(view); bson_iter_next(&it);) {
     if (w->fields->others > 0 && strcmp(bson_iter_key(&it), w->fields->language_field) == 0) continue;
     if (parent_len) buf_add_byte(&w->path, '.');
     buf_add(&w->path, bson_iter_key(&it), bson_iter_key_len(&it));

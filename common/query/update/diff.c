@@ -31,15 +31,15 @@ static bool malformed(struct application *x, const char *field) {
 // `before` is NULL beyond the end of an array.
 static bool append_nested(struct application *x, const char *name, const bson_iter_t *before,
                           const bson_value_t *nested, bson_t *out) {
-  bson_t diff, old, child;
+  bson_t child;
   if (nested->value_type != BSON_TYPE_DOCUMENT) return malformed(x, name);
-  doc_view(&diff, nested->value.v_doc.data, nested->value.v_doc.data_len);
-  bool array = doc_has(&diff, "a");
+  const bson_t *diff = VALUE_DOC(nested);
+  bool array = doc_has(diff, "a");
   if (!before || bson_iter_type(before) != (array ? BSON_TYPE_ARRAY : BSON_TYPE_DOCUMENT))
     return BSON_APPEND_NULL(out, name);
-  iter_doc(&old, before);
+  const bson_t *old = ITER_DOC(before);
   (void)(array ? bson_append_array_begin : bson_append_document_begin)(out, name, -1, &child);
-  bool ok = (array ? apply_to_array : apply_to_document)(x, &old, &diff, &child);
+  bool ok = (array ? apply_to_array : apply_to_document)(x, old, diff, &child);
   (void)(array ? bson_append_array_end : bson_append_document_end)(out, &child);
   return ok;
 }

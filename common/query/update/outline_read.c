@@ -12,17 +12,16 @@
 static void fill(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out);
 
 static void fill_fields(const bson_iter_t *names, struct field_finder *after, bson_t *out) {
-  bson_t part;
   bson_iter_t it, value;
   bool ok = bson_iter_recurse(names, &it);
-  BSON_APPEND_DOCUMENT_BEGIN(out, bson_iter_key(names), &part);
+  bson_t *part = DOC_BEGIN(out, bson_iter_key(names));
   while (ok && bson_iter_next(&it)) {
     if (BSON_ITER_HOLDS_BOOL(&it))
-      BSON_APPEND_BOOL(&part, bson_iter_key(&it), false);
+      BSON_APPEND_BOOL(part, bson_iter_key(&it), false);
     else if (field_find(after, bson_iter_key(&it), &value))
-      doc_append_iter(&part, NULL, &value);
+      doc_append_iter(part, NULL, &value);
   }
-  bson_append_document_end(out, &part);
+  bson_append_document_end(out, part);
 }
 
 // The document or array below that name.
@@ -34,12 +33,12 @@ static bool find_below(struct field_finder *f, const char *name, bson_t *out) {
 }
 
 static void fill_below(struct arena *a, const bson_iter_t *it, struct field_finder *after, bson_t *out) {
-  bson_t outline, value, part;
-  iter_doc(&outline, it);
+  bson_t value;
+  const bson_t *outline = ITER_DOC(it);
   if (!find_below(after, bson_iter_key(it) + 1, &value)) return;
-  BSON_APPEND_DOCUMENT_BEGIN(out, bson_iter_key(it), &part);
-  fill(a, &outline, &value, &part);
-  bson_append_document_end(out, &part);
+  bson_t *part = DOC_BEGIN(out, bson_iter_key(it));
+  fill(a, outline, &value, part);
+  bson_append_document_end(out, part);
 }
 
 static void fill(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out) {
@@ -77,13 +76,13 @@ void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out) {
   if (!bson_iter_init(&it, outline) || !bson_iter_init(&fields.begin, after)) return;
   while (bson_iter_next(&it)) {
     const char *name = bson_iter_key(&it);
-    bson_t below, value, part;
+    bson_t value;
     if (name[0] == 's') {
       if (!find_below(&fields, name + 1, &value)) continue;
-      iter_doc(&below, &it);
-      BSON_APPEND_DOCUMENT_BEGIN(out, name + 1, &part);
-      outline_excerpt(&below, &value, &part);
-      bson_append_document_end(out, &part);
+      const bson_t *below = ITER_DOC(&it);
+      bson_t *part = DOC_BEGIN(out, name + 1);
+      outline_excerpt(below, &value, part);
+      bson_append_document_end(out, part);
     } else if (BSON_ITER_HOLDS_DOCUMENT(&it) && name[0] != 'd') {
       for (bson_iter_t field = iter_children(&it); bson_iter_next(&field);)
         copy_field(&fields, bson_iter_key(&field), out);
@@ -150,11 +149,10 @@ static void describe_field(struct description *d, const struct path *p, struct f
 }
 
 static void describe_truncation(struct description *d, const struct path *p, const bson_iter_t *length) {
-  bson_t one;
-  bson_array_begin_doc(&d->truncated, &one);
-  BSON_APPEND_UTF8(&one, "field", p->text);
-  BSON_APPEND_INT32(&one, "newSize", (int32_t)iter_i64(length));
-  bson_array_end_doc(&d->truncated, &one);
+  bson_t *one = BSON_ARRAY_BEGIN_DOC(&d->truncated);
+  BSON_APPEND_UTF8(one, "field", p->text);
+  BSON_APPEND_INT32(one, "newSize", (int32_t)iter_i64(length));
+  bson_array_end_doc(&d->truncated, one);
   note_path(d, p);
 }
 
@@ -167,9 +165,9 @@ static void describe(struct description *d, const struct path *at, const bson_t 
     const char *name = bson_iter_key(&it);
     if (name[0] == 's') {
       struct path p = step(d, at, name + 1, array);
-      bson_t below, value;
-      iter_doc(&below, &it);
-      if (find_below(&fields, name + 1, &value)) describe(d, &p, &below, &value);
+      bson_t value;
+      const bson_t *below = ITER_DOC(&it);
+      if (find_below(&fields, name + 1, &value)) describe(d, &p, below, &value);
     } else if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
       for (bson_iter_t field = iter_children(&it); bson_iter_next(&field) && memory_check(NULL);) {
         struct path p = step(d, at, bson_iter_key(&field), false);

@@ -114,11 +114,10 @@ static bool parse_push_sort(struct update_parser *p, struct update_leaf *l, cons
                      "The $sort is invalid: use 1/-1 to sort the whole element, or {field:1/-1} to "
                      "sort embedded fields");
   }
-  bson_t pattern;
-  doc_view(&pattern, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (bson_empty(&pattern))
+  const bson_t *pattern = VALUE_DOC(v);
+  if (bson_empty(pattern))
     return error_set(p->err, ERR_BadValue, "The $sort pattern is empty when it should be a set of fields.");
-  l->sort = sort_parse(p->arena, &pattern, NULL);
+  l->sort = sort_parse(p->arena, pattern, NULL);
   if (l->sort) sort_collate(l->sort, l->collation);
   return l->sort || error_set(p->err, ERR_BadValue, "The $sort element value must be either 1 or -1");
 }
@@ -308,9 +307,8 @@ static bool queries_documents(const bson_value_t *operand) {
 // A regular expression is a condition on the elements too; any other operand is compared for equality.
 static bool parse_pull(struct update_parser *p, struct update_leaf *l) {
   if (queries_documents(&l->value)) {
-    bson_t filter;
-    doc_view(&filter, l->value.value.v_doc.data, l->value.value.v_doc.data_len);
-    l->match = match_parse_without_where(p->arena, &filter, p->options, p->err);
+    const bson_t *filter = VALUE_DOC(&l->value);
+    l->match = match_parse_without_where(p->arena, filter, p->options, p->err);
     return l->match != NULL;
   }
   if (!value_is_doc(&l->value) && l->value.value_type != BSON_TYPE_REGEX) return true;
@@ -333,9 +331,8 @@ static bool is_pulled(const struct update_leaf *l, const struct lookup *among, c
   if (!l->match) return value_compare_by(l->collation, &l->value, v) == 0;
   if (!queries_documents(&l->value)) return match_value(l->match, v);
   if (!value_is_doc(v)) return false;
-  bson_t doc;
-  doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-  return match_doc(l->match, &doc);
+  const bson_t *doc = VALUE_DOC(v);
+  return match_doc(l->match, doc);
 }
 
 static bool keep_if(const struct update_leaf *l, struct update_run *r, const bson_value_t *old,

@@ -88,19 +88,18 @@ static bool is_identifier(const char *s) {
 }
 
 static bool parse_filter(struct update_parser *p, const bson_value_t *v, struct array_filter *out) {
-  bson_t filter;
   if (!value_is_doc(v)) {
     return error_set(p->err, ERR_TypeMismatch,
                      "BSON field 'update.updates.arrayFilters' is the wrong type '%s', expected "
                      "type 'object'",
                      type_name(v->value_type));
   }
-  doc_view(&filter, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (bson_empty(&filter)) {
+  const bson_t *filter = VALUE_DOC(v);
+  if (bson_empty(filter)) {
     return error_set(p->err, ERR_FailedToParse,
                      "Cannot use an expression without a top-level field name in arrayFilters");
   }
-  out->match = match_parse_without_where(p->arena, &filter, p->options, p->err);
+  out->match = match_parse_without_where(p->arena, filter, p->options, p->err);
   if (!out->match) return error_prefix(p->err, "Error parsing array filter");
   const char *other;
   if (!common_name(p->arena, out->match->root, &out->name, &other)) {

@@ -409,10 +409,9 @@ static void encode_point(struct buf *out, const struct repl *r) {
 }
 
 static bool take_point(struct repl *r, const uint8_t *data, size_t len) {
-  bson_t message;
   if (!doc_validate_structure(data, len, NULL)) return false;
-  doc_view(&message, data, len);
-  majority_point_read_message(r, &message);
+  const bson_t *message = DOC_VIEW(data, len);
+  majority_point_read_message(r, message);
   return true;
 }
 

@@ -20,11 +20,10 @@ static bool begin_moves(const bson_t *config, bson_iter_t *it) {
 }
 
 static bool next_move(bson_iter_t *it, uint64_t *id, const char **host) {
-  bson_t move;
   if (!bson_iter_next(it) || !BSON_ITER_HOLDS_DOCUMENT(it)) return false;
-  iter_doc(&move, it);
-  *id = (uint64_t)doc_i64(&move, "id", 0);
-  *host = doc_str(&move, "host", "");
+  const bson_t *move = ITER_DOC(it);
+  *id = (uint64_t)doc_i64(move, "id", 0);
+  *host = doc_str(move, "host", "");
   return true;
 }
 
@@ -65,11 +64,10 @@ bool addresses_are_withheld(const struct repl *r, const char *host) {
 }
 
 static void append_move(struct bson_array *list, uint64_t id, const char *host) {
-  bson_t move;
-  bson_array_begin_doc(list, &move);
-  BSON_APPEND_INT64(&move, "id", (int64_t)id);
-  BSON_APPEND_UTF8(&move, "host", host);
-  bson_array_end_doc(list, &move);
+  bson_t *move = BSON_ARRAY_BEGIN_DOC(list);
+  BSON_APPEND_INT64(move, "id", (int64_t)id);
+  BSON_APPEND_UTF8(move, "host", host);
+  bson_array_end_doc(list, move);
 }
 
 void addresses_append(const struct repl *r, const struct members *moves, bson_t *config) {

@@ -20,15 +20,14 @@ bool config_next_member(const bson_t *config, struct config_walk *walk, struct c
     walk->begun = true;
   }
   if (!bson_iter_next(&walk->it)) return false;
-  bson_t doc;
-  iter_doc(&doc, &walk->it);
-  *out = (struct config_member){.id = (int32_t)doc_i64(&doc, "_id", -1),
-                                .host = doc_str(&doc, "host", ""),
-                                .priority = doc_double(&doc, "priority", 1),
-                                .votes = doc_i64(&doc, "votes", 1),
-                                .hidden = doc_bool(&doc, "hidden", false),
-                                .arbiter = doc_bool(&doc, "arbiterOnly", false)};
-  if (!out->arbiter) out->delay_s = doc_i64(&doc, "secondaryDelaySecs", 0);
+  const bson_t *doc = ITER_DOC(&walk->it);
+  *out = (struct config_member){.id = (int32_t)doc_i64(doc, "_id", -1),
+                                .host = doc_str(doc, "host", ""),
+                                .priority = doc_double(doc, "priority", 1),
+                                .votes = doc_i64(doc, "votes", 1),
+                                .hidden = doc_bool(doc, "hidden", false),
+                                .arbiter = doc_bool(doc, "arbiterOnly", false)};
+  if (!out->arbiter) out->delay_s = doc_i64(doc, "secondaryDelaySecs", 0);
   return true;
 }
 

@@ -102,23 +102,23 @@ static bool check_member(const bson_t *m, const char *host, struct error *err) {
 }
 
 static void append_member(bson_t *out, const char *key, const bson_t *m, int64_t id, const char *host) {
-  bson_t doc, tags, given;
-  BSON_APPEND_DOCUMENT_BEGIN(out, key, &doc);
-  BSON_APPEND_INT32(&doc, "_id", (int32_t)id);
-  BSON_APPEND_UTF8(&doc, "host", host);
-  BSON_APPEND_BOOL(&doc, "arbiterOnly", doc_bool(m, "arbiterOnly", false));
-  BSON_APPEND_BOOL(&doc, "buildIndexes", true);
-  BSON_APPEND_BOOL(&doc, "hidden", doc_bool(m, "hidden", false));
-  BSON_APPEND_DOUBLE(&doc, "priority", priority_of(m));
+  bson_t given;
+  bson_t *doc = DOC_BEGIN(out, key);
+  BSON_APPEND_INT32(doc, "_id", (int32_t)id);
+  BSON_APPEND_UTF8(doc, "host", host);
+  BSON_APPEND_BOOL(doc, "arbiterOnly", doc_bool(m, "arbiterOnly", false));
+  BSON_APPEND_BOOL(doc, "buildIndexes", true);
+  BSON_APPEND_BOOL(doc, "hidden", doc_bool(m, "hidden", false));
+  BSON_APPEND_DOUBLE(doc, "priority", priority_of(m));
   if (doc_doc(m, "tags", &given)) {
-    BSON_APPEND_DOCUMENT(&doc, "tags", &given);
+    BSON_APPEND_DOCUMENT(doc, "tags", &given);
   } else {
-    BSON_APPEND_DOCUMENT_BEGIN(&doc, "tags", &tags);
-    bson_append_document_end(&doc, &tags);
+    bson_t *tags = DOC_BEGIN(doc, "tags");
+    bson_append_document_end(doc, tags);
   }
-  BSON_APPEND_INT64(&doc, "secondaryDelaySecs", doc_i64(m, "secondaryDelaySecs", 0));
-  BSON_APPEND_INT32(&doc, "votes", (int32_t)doc_i64(m, "votes", 1));
-  bson_append_document_end(out, &doc);
+  BSON_APPEND_INT64(doc, "secondaryDelaySecs", doc_i64(m, "secondaryDelaySecs", 0));
+  BSON_APPEND_INT32(doc, "votes", (int32_t)doc_i64(m, "votes", 1));
+  bson_append_document_end(out, doc);
 }
 
 struct seen_members {
@@ -159,7 +159,7 @@ static bool append_members(const struct repl *r, struct arena *a, const bson_t *
   struct seen_members *seen = arena_zalloc(a, sizeof *seen);
   seen->conflict_code = conflict_code(r);
   bson_iter_t field, it;
-  bson_t array, m;
+  bson_t array;
   if (!bson_iter_init_find(&field, given, "members") || !BSON_ITER_HOLDS_ARRAY(&field) ||
       !bson_iter_recurse(&field, &it))
     return invalid(err, "Missing required field: \"members\", an array of {_id, host}");
@@ -170,13 +170,13 @@ static bool append_members(const struct repl *r, struct arena *a, const bson_t *
       ok = invalid(err, "a member has to be a document");
       break;
     }
-    iter_doc(&m, &it);
-    const char *host = normal_host(a, doc_str(&m, "host", ""));
-    int64_t id = doc_i64(&m, "_id", -1);
-    ok = check_member(&m, host, err);
+    const bson_t *m = ITER_DOC(&it);
+    const char *host = normal_host(a, doc_str(m, "host", ""));
+    int64_t id = doc_i64(m, "_id", -1);
+    ok = check_member(m, host, err);
     if (!ok) err->code = ERR_InvalidReplicaSetConfig;
-    ok = ok && note_member(seen, &m, id, host, err);
-    if (ok) append_member(&array, bson_iter_key(&it), &m, id, host);
+    ok = ok && note_member(seen, m, id, host, err);
+    if (ok) append_member(&array, bson_iter_key(&it), m, id, host);
   }
   bson_append_array_end(out, &array);
   if (!ok) return false;
@@ -201,10 +201,10 @@ static bool check_arbiters(const struct repl *r, const bson_t *given, struct err
   size_t n = 0;
   while (config_next_member(given, &walk, &m)) {
     if (!m.arbiter) continue;
-    bson_t doc, tags;
-    iter_doc(&doc, &walk.it);
+    bson_t tags;
+    const bson_t *doc = ITER_DOC(&walk.it);
     if (!m.votes) return invalid(err, "%s: Arbiter must vote (cannot have 0 votes)", m.host);
-    if (doc_doc(&doc, "tags", &tags) && !bson_empty(&tags)) return invalid(err, "Cannot set tags on arbiters.");
+    if (doc_doc(doc, "tags", &tags) && !bson_empty(&tags)) return invalid(err, "Cannot set tags on arbiters.");
     if (m.priority != 0 && m.priority != 1)
       return error_set(err, code, "Member %s is an arbiter but has priority %g. Arbiter priority must be 0.", m.host,
                        m.priority);
@@ -223,9 +223,9 @@ static bool has_tag(const bson_t *config, const char *name) {
   struct config_walk walk = {0};
   struct config_member m;
   while (config_next_member(config, &walk, &m)) {
-    bson_t doc, tags;
-    iter_doc(&doc, &walk.it);
-    if (doc_doc(&doc, "tags", &tags) && doc_has(&tags, name)) return true;
+    bson_t tags;
+    const bson_t *doc = ITER_DOC(&walk.it);
+    if (doc_doc(doc, "tags", &tags) && doc_has(&tags, name)) return true;
   }
   return false;
 }

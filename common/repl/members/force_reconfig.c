@@ -49,11 +49,10 @@ struct survivor {
 // --- who has what ---
 
 static void append_position(bson_t *to, const char *name, uint64_t index, uint64_t term) {
-  bson_t sub;
-  BSON_APPEND_DOCUMENT_BEGIN(to, name, &sub);
-  BSON_APPEND_INT64(&sub, "index", (int64_t)index);
-  BSON_APPEND_INT64(&sub, "term", (int64_t)term);
-  bson_append_document_end(to, &sub);
+  bson_t *sub = DOC_BEGIN(to, name);
+  BSON_APPEND_INT64(sub, "index", (int64_t)index);
+  BSON_APPEND_INT64(sub, "term", (int64_t)term);
+  bson_append_document_end(to, sub);
 }
 
 static struct position take_position(const bson_t *from, const char *name) {

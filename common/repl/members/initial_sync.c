@@ -116,10 +116,9 @@ static bool take_list(struct initial_sync *s, const bson_t *reply) {
     return false;
   s->files = arena_alloc(s->arena, (bson_count_keys(&list) + 1) * sizeof *s->files);
   while (bson_iter_next(&it)) {
-    bson_t file;
-    iter_doc(&file, &it);
+    const bson_t *file = ITER_DOC(&it);
     struct sync_file *f = &s->files[s->n_files++];
-    *f = (struct sync_file){arena_strdup(s->arena, doc_str(&file, "n", "")), doc_i64(&file, "b", 0)};
+    *f = (struct sync_file){arena_strdup(s->arena, doc_str(file, "n", "")), doc_i64(file, "b", 0)};
     s->total += f->bytes;
   }
   return s->n_files && !strcmp(s->files[s->n_files - 1].name, "catalog.sqlite");
@@ -508,22 +507,21 @@ bool initial_sync_holds_apply(const struct repl *r) {
 
 void initial_sync_status(const struct repl *r, bson_t *reply) {
   const struct initial_sync *s = r->sync;
-  bson_t sub;
   if (!s->behind && s->phase == IDLE) return;
   int64_t elapsed = clock_mono_ms() - s->begun_ms;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "initialSyncStatus", &sub);
-  BSON_APPEND_INT32(&sub, "failedInitialSyncAttempts", (int32_t)s->failed);
-  BSON_APPEND_DATE_TIME(&sub, "initialSyncStart", s->begun_wall);
-  BSON_APPEND_INT64(&sub, "totalInitialSyncElapsedMillis", elapsed);
+  bson_t *sub = DOC_BEGIN(reply, "initialSyncStatus");
+  BSON_APPEND_INT32(sub, "failedInitialSyncAttempts", (int32_t)s->failed);
+  BSON_APPEND_DATE_TIME(sub, "initialSyncStart", s->begun_wall);
+  BSON_APPEND_INT64(sub, "totalInitialSyncElapsedMillis", elapsed);
   if (s->copied > 0)
-    BSON_APPEND_INT64(&sub, "remainingInitialSyncEstimatedMillis",
+    BSON_APPEND_INT64(sub, "remainingInitialSyncEstimatedMillis",
                       s->total > s->copied ? elapsed * (s->total - s->copied) / s->copied : 0);
-  BSON_APPEND_INT64(&sub, "approxTotalDataSize", s->total);
-  BSON_APPEND_INT64(&sub, "approxTotalBytesCopied", s->copied);
-  BSON_APPEND_INT32(&sub, "filesCopied", (int32_t)s->done_files);
-  BSON_APPEND_INT32(&sub, "files", (int32_t)s->n_files);
-  BSON_APPEND_UTF8(&sub, "syncSourceHost", s->host ? s->host : "");
-  if (s->lacked_bytes) BSON_APPEND_INT64(&sub, "requiredFreeBytes", s->lacked_bytes);
-  if (*s->error) BSON_APPEND_UTF8(&sub, "lastError", s->error);
-  bson_append_document_end(reply, &sub);
+  BSON_APPEND_INT64(sub, "approxTotalDataSize", s->total);
+  BSON_APPEND_INT64(sub, "approxTotalBytesCopied", s->copied);
+  BSON_APPEND_INT32(sub, "filesCopied", (int32_t)s->done_files);
+  BSON_APPEND_INT32(sub, "files", (int32_t)s->n_files);
+  BSON_APPEND_UTF8(sub, "syncSourceHost", s->host ? s->host : "");
+  if (s->lacked_bytes) BSON_APPEND_INT64(sub, "requiredFreeBytes", s->lacked_bytes);
+  if (*s->error) BSON_APPEND_UTF8(sub, "lastError", s->error);
+  bson_append_document_end(reply, sub);
 }

@@ -144,16 +144,16 @@ void rollback_append_status(const struct repl *r, bson_t *reply) {
   const struct publisher *s = r->publisher;
   if (!s) return;
   const struct rollback_history *h = s->rollbacks;
-  bson_t section, record;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "rollbacks", &section);
-  BCON_APPEND(&section, "pendingWrites", BCON_INT64(s->writes), "pendingEntries", BCON_INT64(s->entries),
-              "pendingBytes", BCON_INT64(s->bytes));
-  if (s->first) BSON_APPEND_DATE_TIME(&section, "pendingSince", s->since_ms);
-  BCON_APPEND(&section, "overlays", BCON_INT64(s->episodes), "count", BCON_INT64(h->count), "id",
+  bson_t record;
+  bson_t *section = DOC_BEGIN(reply, "rollbacks");
+  BCON_APPEND(section, "pendingWrites", BCON_INT64(s->writes), "pendingEntries", BCON_INT64(s->entries), "pendingBytes",
+              BCON_INT64(s->bytes));
+  if (s->first) BSON_APPEND_DATE_TIME(section, "pendingSince", s->since_ms);
+  BCON_APPEND(section, "overlays", BCON_INT64(s->episodes), "count", BCON_INT64(h->count), "id",
               BCON_INT64(id_of(h->durable)));
-  struct bson_array history = BSON_ARRAY_BEGIN(&section, "history");
+  struct bson_array history = BSON_ARRAY_BEGIN(section, "history");
   for (struct array_reader all = array_at(h->durable, "history"); array_next_doc(&all, &record);)
     append_record(&history, &record, h->dbpath);
-  bson_array_end(&section, &history);
-  bson_append_document_end(reply, &section);
+  bson_array_end(section, &history);
+  bson_append_document_end(reply, section);
 }

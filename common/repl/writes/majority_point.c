@@ -171,14 +171,13 @@ void majority_point_advance(struct repl *r) {
 bool majority_point_write_message(const struct repl *r, bson_t *message) {
   if (!is_primary(r)) return false;
   struct optime point = majority_point(r);
-  bson_t floors;
   BSON_APPEND_INT64(message, "index", (int64_t)point.index);
   doc_append_ts(message, "ts", point.ts);
   BSON_APPEND_INT64(message, "term", point.term);
   BSON_APPEND_INT64(message, "wall", majority_point_wall_ms(r));
-  BSON_APPEND_DOCUMENT_BEGIN(message, "floors", &floors);
-  store_append_floors(r->store, &floors);
-  return bson_append_document_end(message, &floors);
+  bson_t *floors = DOC_BEGIN(message, "floors");
+  store_append_floors(r->store, floors);
+  return bson_append_document_end(message, floors);
 }
 
 void majority_point_read_message(struct repl *r, const bson_t *message) {
@@ -258,11 +257,10 @@ static void append_awaited(const struct repl *r, bson_t *doc) {
 
 void majority_point_append_status(const struct repl *r, bson_t *reply) {
   if (!majority_point_is_on(r)) return;
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "majorityPoint", &doc);
-  BSON_APPEND_INT64(&doc, "index", (int64_t)majority_point(r).index);
-  BSON_APPEND_INT64(&doc, "ageMillis", age_ms(r));
-  append_awaited(r, &doc);
-  if (is_history_exhausted(r)) BSON_APPEND_BOOL(&doc, "historyExhausted", true);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "majorityPoint");
+  BSON_APPEND_INT64(doc, "index", (int64_t)majority_point(r).index);
+  BSON_APPEND_INT64(doc, "ageMillis", age_ms(r));
+  append_awaited(r, doc);
+  if (is_history_exhausted(r)) BSON_APPEND_BOOL(doc, "historyExhausted", true);
+  bson_append_document_end(reply, doc);
 }

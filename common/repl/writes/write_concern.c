@@ -58,9 +58,9 @@ static int64_t count_values(const struct repl *r, const char *tag, uint64_t inde
   struct config_walk walk = {0};
   struct config_member m;
   while (n < MOST && config_next_member(r->config, &walk, &m)) {
-    bson_t doc, tags;
-    iter_doc(&doc, &walk.it);
-    const char *value = doc_doc(&doc, "tags", &tags) ? doc_str(&tags, tag, NULL) : NULL;
+    bson_t tags;
+    const bson_t *doc = ITER_DOC(&walk.it);
+    const char *value = doc_doc(doc, "tags", &tags) ? doc_str(&tags, tag, NULL) : NULL;
     if (!value || !member_has(r, m.host, index)) continue;
     bool known = false;
     for (int64_t i = 0; i < n; i++) known = known || !strcmp(values[i], value);

@@ -81,9 +81,8 @@ static bool call(struct foreign_read *f, const bson_t *body, struct error *err) 
     *err = c.err;
     return false;
   }
-  bson_t array;
-  doc_view(&array, f->batch.data, f->batch.len);
-  return bson_iter_init(&f->at, &array) && op_check(op, err);
+  const bson_t *array = DOC_VIEW(f->batch.data, f->batch.len);
+  return bson_iter_init(&f->at, array) && op_check(op, err);
 }
 
 // --- the host ---

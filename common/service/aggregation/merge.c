@@ -44,10 +44,9 @@ static bool makes_unique(const struct pipeline_output *o, const struct collation
 }
 
 static bool has_unique_index(const struct merge *m, const struct target_state *target) {
-  bson_t index;
   for (bson_iter_t it = doc_iter(target->indexes); bson_iter_next(&it);) {
-    iter_doc(&index, &it);
-    if (makes_unique(m->o, m->collation, &index)) return true;
+    const bson_t *index = ITER_DOC(&it);
+    if (makes_unique(m->o, m->collation, index)) return true;
   }
   return false;
 }
@@ -133,10 +132,9 @@ static bool query_for(const struct merge *m, const bson_t *doc, const bson_t **o
       return error_set(err, 51132, "$merge write error: 'on' field '%s' cannot be missing, null, undefined or an array",
                        m->on[i]);
     }
-    bson_t condition;
-    bson_append_document_begin(q, m->on[i], -1, &condition);
-    doc_append_value(&condition, "$eq", &v);
-    bson_append_document_end(q, &condition);
+    bson_t *condition = DOC_BEGIN(q, m->on[i]);
+    doc_append_value(condition, "$eq", &v);
+    bson_append_document_end(q, condition);
   }
   *out = q;
   return true;

@@ -57,10 +57,9 @@ bool output_write(struct pipeline_output *o, const uint8_t *uuid, bson_t *body, 
   if (uuid) doc_append_uuid(body, COLLECTION_UUID, uuid);
   if (!output_change(o, o->db, body, reply, err)) return false;
   if (!doc_doc(*reply, "writeErrors", &errors) || !bson_iter_init(&it, &errors) || !bson_iter_next(&it)) return true;
-  bson_t first;
-  iter_doc(&first, &it);
-  bson_t *details = DOC_WITHOUT(o->r->op->arena, &first, "index", "code", "codeName", "errmsg");
-  error_set(err, (int32_t)doc_i64(&first, "code", ERR_UnknownError), "%s", doc_str(&first, "errmsg", ""));
+  const bson_t *first = ITER_DOC(&it);
+  bson_t *details = DOC_WITHOUT(o->r->op->arena, first, "index", "code", "codeName", "errmsg");
+  error_set(err, (int32_t)doc_i64(first, "code", ERR_UnknownError), "%s", doc_str(first, "errmsg", ""));
   return error_extra(err, o->r->op->arena, details);
 }
 

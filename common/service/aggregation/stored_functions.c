@@ -45,9 +45,8 @@ bool stored_functions_read(struct dispatcher *d, struct operation *op, const cha
   bool any = bson_iter_init(&it, r.reply) && bson_iter_find_descendant(&it, "cursor.firstBatch.0.all", &all) &&
              bson_iter_recurse(&all, &each);
   while (any && bson_iter_next(&each)) {
-    bson_t doc;
-    iter_doc(&doc, &each);
-    if (!append_stored(&doc, out, err)) return false;
+    const bson_t *doc = ITER_DOC(&each);
+    if (!append_stored(doc, out, err)) return false;
   }
   return true;
 }

@@ -173,17 +173,16 @@ void fail_command_append_state(bson_t *reply) {
   if (!data) return;
   const char *application = doc_str(data, "appName", NULL), *ns = doc_str(data, "namespace", NULL);
   double probability = fail_point_probability(FAIL_failCommand);
-  bson_t out;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "failCommand", &out);
+  bson_t *out = DOC_BEGIN(reply, "failCommand");
   if (fails_all(data))
-    BSON_APPEND_BOOL(&out, "all", true);
+    BSON_APPEND_BOOL(out, "all", true);
   else
-    append_command_names(data, &out);
-  if (application) BSON_APPEND_UTF8(&out, "appName", application);
-  if (ns) BSON_APPEND_UTF8(&out, "namespace", ns);
-  if (doc_i64(data, "errorCode", 0)) doc_append_num(&out, "errorCode", doc_i64(data, "errorCode", 0));
-  if (doc_bool(data, "closeConnection", false)) BSON_APPEND_BOOL(&out, "closeConnection", true);
-  if (doc_bool(data, "blockConnection", false)) doc_append_num(&out, "blockTimeMS", doc_i64(data, "blockTimeMS", 0));
-  if (probability < 1) BSON_APPEND_DOUBLE(&out, "activationProbability", probability);
-  bson_append_document_end(reply, &out);
+    append_command_names(data, out);
+  if (application) BSON_APPEND_UTF8(out, "appName", application);
+  if (ns) BSON_APPEND_UTF8(out, "namespace", ns);
+  if (doc_i64(data, "errorCode", 0)) doc_append_num(out, "errorCode", doc_i64(data, "errorCode", 0));
+  if (doc_bool(data, "closeConnection", false)) BSON_APPEND_BOOL(out, "closeConnection", true);
+  if (doc_bool(data, "blockConnection", false)) doc_append_num(out, "blockTimeMS", doc_i64(data, "blockTimeMS", 0));
+  if (probability < 1) BSON_APPEND_DOUBLE(out, "activationProbability", probability);
+  bson_append_document_end(reply, out);
 }

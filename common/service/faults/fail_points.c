@@ -204,13 +204,12 @@ static void describe(const struct definition *d, const struct state *s, bson_t *
 }
 
 static bool list(struct request *r, bson_t *reply, struct error *err) {
-  bson_t one;
   if (!check_enabled(r, err)) return false;
   struct bson_array all = BSON_ARRAY_BEGIN(reply, "failPoints");
   for (size_t i = 0; i < FAIL_POINTS; i++) {
-    bson_array_begin_doc(&all, &one);
-    describe(&definitions[i], &states[i], &one);
-    bson_array_end_doc(&all, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&all);
+    describe(&definitions[i], &states[i], one);
+    bson_array_end_doc(&all, one);
   }
   bson_array_end(reply, &all);
   return true;

@@ -21,9 +21,8 @@ void fault_record_field(const char *field, void (*append)(bson_t *reply)) {
 }
 
 void fault_records_append(const bson_t *request, bson_t *reply) {
-  bson_t changes;
   if (!doc_has(request, "after")) return;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "changes", &changes);
-  record_ring_reply(&ring, clock_mono_us(), request, &changes);
-  bson_append_document_end(reply, &changes);
+  bson_t *changes = DOC_BEGIN(reply, "changes");
+  record_ring_reply(&ring, clock_mono_us(), request, changes);
+  bson_append_document_end(reply, changes);
 }

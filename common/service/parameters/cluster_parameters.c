@@ -129,11 +129,10 @@ int64_t default_max_time_of(const bson_t *stored) {
 }
 
 static bool only_reads(const struct request *r) {
-  bson_t stage;
   if (!command_is(r->command, TRAIT_DEFAULT_TIME_LIMIT)) return false;
   for (bson_iter_t it = doc_children(r->body, "pipeline"); bson_iter_next(&it);) {
-    iter_doc(&stage, &it);
-    if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return false;
+    const bson_t *stage = ITER_DOC(&it);
+    if (doc_has(stage, "$out") || doc_has(stage, "$merge")) return false;
   }
   return true;
 }

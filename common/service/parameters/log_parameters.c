@@ -14,12 +14,11 @@ bool log_parameter_is(const char *name) {
 }
 
 static void append_component(bson_t *to, const char *field, int component) {
-  bson_t doc;
-  bson_append_document_begin(to, field, -1, &doc);
-  BSON_APPEND_INT32(&doc, "verbosity", log_level(component));
+  bson_t *doc = DOC_BEGIN(to, field);
+  BSON_APPEND_INT32(doc, "verbosity", log_level(component));
   for (int i = component + 1; i < LOG_COMPONENTS; i++)
-    if (log_components[i].parent == component) append_component(&doc, log_components[i].name, i);
-  bson_append_document_end(to, &doc);
+    if (log_components[i].parent == component) append_component(doc, log_components[i].name, i);
+  bson_append_document_end(to, doc);
 }
 
 void log_parameter_append(bson_t *to, const char *field, const char *name) {
@@ -59,7 +58,6 @@ static bool read_levels(bson_iter_t *it, int component, int levels[LOG_COMPONENT
 bool log_parameter_set(const char *name, const bson_value_t *v, struct error *err) {
   int levels[LOG_COMPONENTS];
   bson_iter_t it;
-  bson_t doc;
   int64_t level;
   if (!strcmp(name, LEVEL)) {
     if (!value_is_number(v) || !value_is_integral(v, &level) || level < 0)
@@ -70,8 +68,8 @@ bool log_parameter_set(const char *name, const bson_value_t *v, struct error *er
   if (v->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, ERR_TypeMismatch, "log component verbosity is not a BSON object: %s", COMPONENTS);
   for (int i = 0; i < LOG_COMPONENTS; i++) levels[i] = log_level(i);
-  doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (!bson_iter_init(&it, &doc) || !read_levels(&it, 0, levels, err)) return false;
+  const bson_t *doc = VALUE_DOC(v);
+  if (!bson_iter_init(&it, doc) || !read_levels(&it, 0, levels, err)) return false;
   for (int i = 0; i < LOG_COMPONENTS; i++) log_set_level(i, levels[i]);
   return true;
 }

@@ -34,10 +34,9 @@ void client_show_field(bson_t *to, const bson_iter_t *field, bool carried) {
 
 void client_show_command(bson_t *to, const char *name, const bson_t *command) {
   bool carried = secrets_carried_by(command);
-  bson_t shown;
-  BSON_APPEND_DOCUMENT_BEGIN(to, name, &shown);
-  for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) client_show_field(&shown, &it, carried);
-  bson_append_document_end(to, &shown);
+  bson_t *shown = DOC_BEGIN(to, name);
+  for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) client_show_field(shown, &it, carried);
+  bson_append_document_end(to, shown);
 }
 
 bool client_metadata(const struct request *r, bson_t *view) {

@@ -36,20 +36,18 @@ static void append_request(const struct request *r, bson_t *doc) {
   if (client_metadata(r, &client)) BSON_APPEND_DOCUMENT(doc, "clientMetadata", &client);
   doc_append_num(doc, "numYields", r->effort.yields);
   if (r->originating) {
-    bson_t cursor;
-    BSON_APPEND_DOCUMENT_BEGIN(doc, "cursor", &cursor);
-    client_show_command(&cursor, "originatingCommand", r->originating);
-    bson_append_document_end(doc, &cursor);
+    bson_t *cursor = DOC_BEGIN(doc, "cursor");
+    client_show_command(cursor, "originatingCommand", r->originating);
+    bson_append_document_end(doc, cursor);
   }
   if (r->body->len <= COMMAND_BYTES) {
     client_show_command(doc, "command", r->body);
     return;
   }
-  bson_t command;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "command", &command);
-  secrets_append_field(&command, &r->first, r->command->flags & CMD_SECRET);
-  BSON_APPEND_BOOL(&command, "$truncated", true);
-  bson_append_document_end(doc, &command);
+  bson_t *command = DOC_BEGIN(doc, "command");
+  secrets_append_field(command, &r->first, r->command->flags & CMD_SECRET);
+  BSON_APPEND_BOOL(command, "$truncated", true);
+  bson_append_document_end(doc, command);
 }
 
 // MongoDB's fsyncLock is a lock too. Parallel branches can have several waits, of which the newest is named.
@@ -68,38 +66,37 @@ static bool append_operation(void *ctx, struct operation *op) {
   struct listing *l = ctx;
   const struct request *r = operation_request(op);
   if (op->parent || (!r && !op->about && !l->internal)) return true; // a branch is part of its parent
-  bson_t doc;
   int64_t us = clock_mono_us() - operation_started_us(op);
-  bson_array_begin_doc(&l->rows, &doc);
-  BSON_APPEND_UTF8(&doc, "type", "op");
-  BSON_APPEND_UTF8(&doc, "host", l->host);
+  bson_t *doc = BSON_ARRAY_BEGIN_DOC(&l->rows);
+  BSON_APPEND_UTF8(doc, "type", "op");
+  BSON_APPEND_UTF8(doc, "host", l->host);
   if (r && r->conn) {
     char desc[32];
     (void)snprintf(desc, sizeof desc, "conn%llu", (unsigned long long)connection_id(r->conn));
-    BSON_APPEND_UTF8(&doc, "desc", desc);
-    doc_append_num(&doc, "connectionId", (int64_t)connection_id(r->conn));
-    BSON_APPEND_UTF8(&doc, "client", connection_remote(r->conn));
+    BSON_APPEND_UTF8(doc, "desc", desc);
+    doc_append_num(doc, "connectionId", (int64_t)connection_id(r->conn));
+    BSON_APPEND_UTF8(doc, "client", connection_remote(r->conn));
   } else if (r || !op->about || !doc_has(op->about, "desc")) {
-    BSON_APPEND_UTF8(&doc, "desc", op->what);
+    BSON_APPEND_UTF8(doc, "desc", op->what);
   }
-  BSON_APPEND_BOOL(&doc, "active", true);
-  transaction_append_wall_time(&doc, "currentOpTime", clock_wall_ms());
-  doc_append_num(&doc, "opid", (int64_t)op->id);
-  if (r && r->user) user_name_append_list(&doc, "effectiveUsers", r->user);
-  if (r && r->has_lsid) BSON_APPEND_DOCUMENT(&doc, "lsid", &r->lsid_doc);
-  BSON_APPEND_INT64(&doc, "secs_running", us / 1000000);
-  BSON_APPEND_INT64(&doc, "microsecs_running", us);
+  BSON_APPEND_BOOL(doc, "active", true);
+  transaction_append_wall_time(doc, "currentOpTime", clock_wall_ms());
+  doc_append_num(doc, "opid", (int64_t)op->id);
+  if (r && r->user) user_name_append_list(doc, "effectiveUsers", r->user);
+  if (r && r->has_lsid) BSON_APPEND_DOCUMENT(doc, "lsid", &r->lsid_doc);
+  BSON_APPEND_INT64(doc, "secs_running", us / 1000000);
+  BSON_APPEND_INT64(doc, "microsecs_running", us);
   if (r) {
-    append_request(r, &doc);
-    l->transaction(r, &doc);
+    append_request(r, doc);
+    l->transaction(r, doc);
   } else if (op->about) {
-    bson_concat(&doc, op->about);
+    bson_concat(doc, op->about);
   } else {
-    BSON_APPEND_UTF8(&doc, "op", "none");
+    BSON_APPEND_UTF8(doc, "op", "none");
   }
-  append_waits(op, &doc);
-  if (op->killed) BSON_APPEND_BOOL(&doc, "killPending", true);
-  bson_array_end_doc(&l->rows, &doc);
+  append_waits(op, doc);
+  if (op->killed) BSON_APPEND_BOOL(doc, "killPending", true);
+  bson_array_end_doc(&l->rows, doc);
   return true;
 }
 
@@ -126,12 +123,11 @@ static const struct match *filter_of(struct request *r, struct error *err) {
 bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err) {
   const struct match *filter = filter_of(r, err);
   if (!filter) return false;
-  bson_t doc;
   struct bson_array list = BSON_ARRAY_BEGIN(reply, "inprog");
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    if (!match_doc(filter, &doc)) continue;
-    bson_array_add(&list, &doc);
+    const bson_t *doc = ITER_DOC(&it);
+    if (!match_doc(filter, doc)) continue;
+    bson_array_add(&list, doc);
   }
   bson_array_end(reply, &list);
   return match_ok(filter, err);

@@ -141,14 +141,13 @@ static bool check_level(double level, bool routes, struct error *err) {
 
 static bool set_filter(struct profile *p, const struct request *r, struct error *err) {
   bson_iter_t it;
-  bson_t filter;
   if (!doc_get(r->body, "filter", &it)) return true;
   bool unset = !strcmp(doc_str(r->body, "filter", ""), "unset");
   if (!unset && !BSON_ITER_HOLDS_DOCUMENT(&it))
     return error_set(err, ERR_BadValue, "Expected an object, or the string 'unset'.");
-  iter_doc(&filter, &it);
-  return report_check_filter(&filter, err) &&
-         profiled_set_filter(profiler_get(p->profiler, r->db), unset ? NULL : &filter, err);
+  const bson_t *filter = ITER_DOC(&it);
+  return report_check_filter(filter, err) &&
+         profiled_set_filter(profiler_get(p->profiler, r->db), unset ? NULL : filter, err);
 }
 
 bool profile_set(struct profile *p, const struct request *r, bson_t *reply, struct error *err) {
@@ -176,12 +175,11 @@ bool profile_set(struct profile *p, const struct request *r, bson_t *reply, stru
 // --- serverStatus ---
 
 static void append_clients(const char *name, int64_t readers, int64_t writers, bson_t *lock) {
-  bson_t doc;
-  bson_append_document_begin(lock, name, -1, &doc);
-  doc_append_num(&doc, "total", readers + writers);
-  doc_append_num(&doc, "readers", readers);
-  doc_append_num(&doc, "writers", writers);
-  bson_append_document_end(lock, &doc);
+  bson_t *doc = DOC_BEGIN(lock, name);
+  doc_append_num(doc, "total", readers + writers);
+  doc_append_num(doc, "readers", readers);
+  doc_append_num(doc, "writers", writers);
+  bson_append_document_end(lock, doc);
 }
 
 void profile_append_metrics(const struct profile *p, bson_t *metrics) {
@@ -205,25 +203,24 @@ void profile_append_metrics(const struct profile *p, bson_t *metrics) {
 
 static void append_resources(bson_t *reply) {
   struct rusage u;
-  bson_t doc;
   if (getrusage(RUSAGE_SELF, &u) != 0) return;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "extra_info", &doc);
-  BSON_APPEND_INT64(&doc, "user_time_us", u.ru_utime.tv_sec * 1000000 + u.ru_utime.tv_usec);
-  BSON_APPEND_INT64(&doc, "system_time_us", u.ru_stime.tv_sec * 1000000 + u.ru_stime.tv_usec);
-  BSON_APPEND_INT64(&doc, "maximum_resident_set_kb", u.ru_maxrss);
-  BSON_APPEND_INT64(&doc, "input_blocks", u.ru_inblock);
-  BSON_APPEND_INT64(&doc, "output_blocks", u.ru_oublock);
-  BSON_APPEND_INT64(&doc, "page_reclaims", u.ru_minflt);
-  BSON_APPEND_INT64(&doc, "page_faults", u.ru_majflt);
-  BSON_APPEND_INT64(&doc, "voluntary_context_switches", u.ru_nvcsw);
-  BSON_APPEND_INT64(&doc, "involuntary_context_switches", u.ru_nivcsw);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "extra_info");
+  BSON_APPEND_INT64(doc, "user_time_us", u.ru_utime.tv_sec * 1000000 + u.ru_utime.tv_usec);
+  BSON_APPEND_INT64(doc, "system_time_us", u.ru_stime.tv_sec * 1000000 + u.ru_stime.tv_usec);
+  BSON_APPEND_INT64(doc, "maximum_resident_set_kb", u.ru_maxrss);
+  BSON_APPEND_INT64(doc, "input_blocks", u.ru_inblock);
+  BSON_APPEND_INT64(doc, "output_blocks", u.ru_oublock);
+  BSON_APPEND_INT64(doc, "page_reclaims", u.ru_minflt);
+  BSON_APPEND_INT64(doc, "page_faults", u.ru_majflt);
+  BSON_APPEND_INT64(doc, "voluntary_context_switches", u.ru_nvcsw);
+  BSON_APPEND_INT64(doc, "involuntary_context_switches", u.ru_nivcsw);
+  bson_append_document_end(reply, doc);
 }
 
 void profile_append_status(const struct profile *p, bson_t *reply) {
   static const char *const names[COMMAND_FAMILIES] = {"reads", "writes", "commands", "transactions"};
   static const char *const never[] = {"regular", "warning", "msg", "tripwire", "rollovers"};
-  bson_t doc, one;
+  bson_t doc;
   append_resources(reply);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "asserts", &doc);
   for (size_t i = 0; i < sizeof never / sizeof *never; i++) BSON_APPEND_INT32(&doc, never[i], 0);
@@ -237,10 +234,10 @@ void profile_append_status(const struct profile *p, bson_t *reply) {
   bson_append_document_end(reply, &doc);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "opLatencies", &doc);
   for (int i = 0; i < COMMAND_FAMILIES; i++) {
-    bson_append_document_begin(&doc, names[i], -1, &one);
-    BSON_APPEND_INT64(&one, "latency", p->families[i].micros);
-    BSON_APPEND_INT64(&one, "ops", p->families[i].ops);
-    bson_append_document_end(&doc, &one);
+    bson_t *one = DOC_BEGIN(&doc, names[i]);
+    BSON_APPEND_INT64(one, "latency", p->families[i].micros);
+    BSON_APPEND_INT64(one, "ops", p->families[i].ops);
+    bson_append_document_end(&doc, one);
   }
   bson_append_document_end(reply, &doc);
 }

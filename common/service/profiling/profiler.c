@@ -84,10 +84,9 @@ bool profiled_set_filter(struct profiled *d, const bson_t *filter, struct error 
 }
 
 void profiled_append_filter(const struct profiled *d, bson_t *reply) {
-  bson_t filter;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "filter", &filter);
-  match_describe(d->filter->match, &filter);
-  bson_append_document_end(reply, &filter);
+  bson_t *filter = DOC_BEGIN(reply, "filter");
+  match_describe(d->filter->match, filter);
+  bson_append_document_end(reply, filter);
   BSON_APPEND_UTF8(reply, "note", "The filter says what is logged and profiled: slowms and sampleRate do not count.");
 }
 

@@ -51,9 +51,8 @@ static void count_stage(struct query_counters *c, const bson_iter_t *stage) {
   if (!BSON_ITER_HOLDS_DOCUMENT(stage) ||
       (!is_facet && strcmp(name, "$lookup") != 0 && strcmp(name, "$unionWith") != 0))
     return;
-  bson_t spec;
-  iter_doc(&spec, stage);
-  count_stages(c, &spec, is_facet ? NULL : "pipeline");
+  const bson_t *spec = ITER_DOC(stage);
+  count_stages(c, spec, is_facet ? NULL : "pipeline");
 }
 
 // Counts the pipeline in a field, or those in all fields if `field` is NULL.
@@ -116,10 +115,9 @@ static bool append_stage(void *out, const void *name, size_t len, void *count) {
 }
 
 void query_counters_append_sections(const struct query_counters *c, bool routes, bson_t *metrics) {
-  bson_t stages;
-  BSON_APPEND_DOCUMENT_BEGIN(metrics, "aggStageCounters", &stages);
-  if (c->stages) map_each(c->stages, append_stage, &stages);
-  bson_append_document_end(metrics, &stages);
+  bson_t *stages = DOC_BEGIN(metrics, "aggStageCounters");
+  if (c->stages) map_each(c->stages, append_stage, stages);
+  bson_append_document_end(metrics, stages);
   if (routes) return;
   BCON_APPEND(metrics, "getLastError", "{", "wtimeouts", BCON_INT64(c->concern_timeouts), "}");
   BCON_APPEND(metrics, "query", "{", "deleteManyCount", BCON_INT64(c->multi_deletes), "updateManyCount",

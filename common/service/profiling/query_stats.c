@@ -214,15 +214,14 @@ void query_stats_count(struct query_stats *s, const struct request *r, int64_t m
 }
 
 void query_stats_append_status(const struct query_stats *s, bson_t *metrics) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(metrics, "queryStats", &doc);
-  BSON_APPEND_INT64(&doc, "maxSizeBytes", STORE_BYTES);
-  BSON_APPEND_INT64(&doc, "numEntries", (int64_t)map_count(s->entries));
-  BSON_APPEND_INT64(&doc, "numEvicted", s->evicted);
-  BSON_APPEND_INT64(&doc, "numQueryStatsStoreWriteErrors", s->too_large);
-  BSON_APPEND_INT64(&doc, "numRateLimitedRequests", s->limited);
-  BSON_APPEND_INT64(&doc, "queryStatsStoreSizeEstimateBytes", s->bytes);
-  bson_append_document_end(metrics, &doc);
+  bson_t *doc = DOC_BEGIN(metrics, "queryStats");
+  BSON_APPEND_INT64(doc, "maxSizeBytes", STORE_BYTES);
+  BSON_APPEND_INT64(doc, "numEntries", (int64_t)map_count(s->entries));
+  BSON_APPEND_INT64(doc, "numEvicted", s->evicted);
+  BSON_APPEND_INT64(doc, "numQueryStatsStoreWriteErrors", s->too_large);
+  BSON_APPEND_INT64(doc, "numRateLimitedRequests", s->limited);
+  BSON_APPEND_INT64(doc, "queryStatsStoreSizeEstimateBytes", s->bytes);
+  bson_append_document_end(metrics, doc);
 }
 
 // --- the stage ---
@@ -251,17 +250,16 @@ static bool read_transform(const bson_t *transform, struct listing *l, struct er
 }
 
 static bool read_argument(const bson_value_t *argument, struct listing *l, struct error *err) {
-  bson_t options, transform;
   if (argument->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, ERR_FailedToParse, "$queryStats value must be an object. Found: %s",
                      type_name(argument->value_type));
-  doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
-  for (bson_iter_t it = doc_iter(&options); bson_iter_next(&it);) {
+  const bson_t *options = VALUE_DOC(argument);
+  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "transformIdentifiers") != 0)
       return error_set(err, ERR_IDLUnknownField, "BSON field '$queryStats.%s' is an unknown field.",
                        bson_iter_key(&it));
-    iter_doc(&transform, &it);
-    if (!read_transform(&transform, l, err)) return false;
+    const bson_t *transform = ITER_DOC(&it);
+    if (!read_transform(transform, l, err)) return false;
   }
   return true;
 }
@@ -295,25 +293,24 @@ static const bson_t *without_names(struct arena *a, struct listing *l, const bso
 static void append_metrics(const struct shape_entry *e, bool examines, bson_t *row) {
   static const char *const names[MEASURES] = {"totalExecMicros", "firstResponseExecMicros", "docsReturned",
                                               "keysExamined", "docsExamined"};
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(row, "metrics", &doc);
-  BSON_APPEND_INT64(&doc, "lastExecutionMicros", e->last_micros);
-  BSON_APPEND_INT64(&doc, "execCount", e->count);
+  bson_t *doc = DOC_BEGIN(row, "metrics");
+  BSON_APPEND_INT64(doc, "lastExecutionMicros", e->last_micros);
+  BSON_APPEND_INT64(doc, "execCount", e->count);
   for (int i = 0; i < (examines ? MEASURES : KEYS); i++) {
     const struct spread *s = &e->spreads[i];
     bson_decimal128_t squares;
     char text[48];
     (void)snprintf(text, sizeof text, "%.30Lg", s->squares);
     (void)bson_decimal128_from_string(text, &squares);
-    BCON_APPEND(&doc, names[i], "{", "sum", BCON_INT64(s->sum), "max", BCON_INT64(s->max), "min", BCON_INT64(s->min),
+    BCON_APPEND(doc, names[i], "{", "sum", BCON_INT64(s->sum), "max", BCON_INT64(s->max), "min", BCON_INT64(s->min),
                 "sumOfSquares", BCON_DECIMAL128(&squares), "}");
   }
   if (examines)
-    BCON_APPEND(&doc, "hasSortStage", "{", "true", BCON_INT64(e->sorted), "false", BCON_INT64(e->count - e->sorted),
+    BCON_APPEND(doc, "hasSortStage", "{", "true", BCON_INT64(e->sorted), "false", BCON_INT64(e->count - e->sorted),
                 "}");
-  BSON_APPEND_DATE_TIME(&doc, "firstSeenTimestamp", e->first_ms);
-  BSON_APPEND_DATE_TIME(&doc, "latestSeenTimestamp", e->latest_ms);
-  bson_append_document_end(row, &doc);
+  BSON_APPEND_DATE_TIME(doc, "firstSeenTimestamp", e->first_ms);
+  BSON_APPEND_DATE_TIME(doc, "latestSeenTimestamp", e->latest_ms);
+  bson_append_document_end(row, doc);
 }
 
 static void append_shape_hash(const bson_t *shape, bson_t *to) {

@@ -60,12 +60,11 @@ static void append_sequence(const struct sequence *s, bool carried, bson_t *out)
 }
 
 static void append_left_out(bson_t *truncated, const char *name, const char *type, size_t size) {
-  bson_t doc;
   if (truncated->len + strlen(name) > REPORT_COMMAND_BYTES) return;
-  bson_append_document_begin(truncated, name, -1, &doc);
-  BSON_APPEND_UTF8(&doc, "type", type);
-  BSON_APPEND_INT64(&doc, "size", (int64_t)size);
-  bson_append_document_end(truncated, &doc);
+  bson_t *doc = DOC_BEGIN(truncated, name);
+  BSON_APPEND_UTF8(doc, "type", type);
+  BSON_APPEND_INT64(doc, "size", (int64_t)size);
+  bson_append_document_end(truncated, doc);
 }
 
 static size_t field_size(const bson_iter_t *it) {
@@ -74,14 +73,13 @@ static size_t field_size(const bson_iter_t *it) {
 
 // The request without what has no room, which is named in *truncated.
 static void append_command(const struct request *r, bson_t *attr, bson_t *truncated) {
-  bson_t command;
   size_t size = 0;
   bool carried = secrets_carried_by(r->body);
-  BSON_APPEND_DOCUMENT_BEGIN(attr, "command", &command);
+  bson_t *command = DOC_BEGIN(attr, "command");
   for (bson_iter_t it = doc_iter(r->body); bson_iter_next(&it);) {
     if (size + field_size(&it) <= REPORT_COMMAND_BYTES) {
       size += field_size(&it);
-      client_show_field(&command, &it, carried);
+      client_show_field(command, &it, carried);
     } else {
       append_left_out(truncated, bson_iter_key(&it), BSON_ITER_HOLDS_ARRAY(&it) ? "array" : "object", field_size(&it));
     }
@@ -90,12 +88,12 @@ static void append_command(const struct request *r, bson_t *attr, bson_t *trunca
     const struct sequence *s = &r->message->sequences[i];
     if (size + s->len <= REPORT_COMMAND_BYTES) {
       size += s->len;
-      append_sequence(s, carried, &command);
+      append_sequence(s, carried, command);
     } else {
       append_left_out(truncated, s->name, "array", s->len);
     }
   }
-  bson_append_document_end(attr, &command);
+  bson_append_document_end(attr, command);
 }
 
 // Of an update or delete of one statement, tools expect that statement: {q, u}.
@@ -103,14 +101,14 @@ static bool append_statement(const struct request *r, bson_t *out) {
   const char *list = is(r, "update") ? "updates" : is(r, "delete") ? "deletes" : NULL;
   struct documents all;
   struct error ignored;
-  bson_t statement, command;
+  bson_t statement;
   if (!list || r->n_shards || !request_documents(r, list, &all, &ignored) || all.count != 1) return false;
   if (!documents_next(&all, &statement) || statement.len + (r->comment ? r->comment->len : 0) > REPORT_COMMAND_BYTES)
     return false;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "command", &command);
-  secrets_append_fields(&command, &statement);
-  if (r->comment) secrets_append_fields(&command, r->comment);
-  bson_append_document_end(out, &command);
+  bson_t *command = DOC_BEGIN(out, "command");
+  secrets_append_fields(command, &statement);
+  if (r->comment) secrets_append_fields(command, r->comment);
+  bson_append_document_end(out, command);
   return true;
 }
 
@@ -229,16 +227,15 @@ static void append_waits(const struct request *r, int64_t duration_ms, bson_t *a
   const struct trace *t = r->conn ? operation_trace(r->op) : NULL;
   if (!t) return;
   struct trace_steps steps;
-  bson_t name;
   int64_t now_us = clock_mono_us();
   trace_snapshot(t, now_us, &steps);
   const struct trace_step *cause = trace_cause(&steps, now_us - t->start_us);
   if (t->calls) doc_append_num(attr, "remoteOpWaitMillis", trace_clock_read(&t->remote, now_us) / 1000);
   doc_append_num(attr, "workingMillis", BSON_MAX(duration_ms - trace_clock_read(&t->waited, now_us) / 1000, 0));
   if (!cause) return;
-  BSON_APPEND_DOCUMENT_BEGIN(attr, "waited", &name);
-  trace_step_append_name(cause, &name);
-  bson_append_document_end(attr, &name);
+  bson_t *name = DOC_BEGIN(attr, "waited");
+  trace_step_append_name(cause, name);
+  bson_append_document_end(attr, name);
 }
 
 void report_log(const struct request *r, const bson_t *report) {
@@ -304,15 +301,14 @@ static bool is_reported(const char *path) {
 bool report_check_filter(const bson_t *filter, struct error *err) {
   enum { NO_SUCH_FIELD = 4910200 };
   bson_iter_t branch;
-  bson_t part;
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (is_reported(name)) continue;
     if (*name != '$' || !BSON_ITER_HOLDS_ARRAY(&it) || !bson_iter_recurse(&it, &branch))
       return error_set(err, NO_SUCH_FIELD, "No such field (or fields) available for profile filter: %s", name);
     while (bson_iter_next(&branch)) {
-      iter_doc(&part, &branch);
-      if (!report_check_filter(&part, err)) return false;
+      const bson_t *part = ITER_DOC(&branch);
+      if (!report_check_filter(part, err)) return false;
     }
   }
   return true;

@@ -169,7 +169,6 @@ static uint64_t begin_record(const struct account *a, bson_t *to) {
 // Sorts the account's steps, which invalidates its cause.
 static void finish_record(struct account *a, uint64_t story, bson_t *to) {
   char hex[17];
-  bson_t cause;
   (void)snprintf(hex, sizeof hex, "%016" PRIx64, story);
   BSON_APPEND_INT64(to, "opid", (int64_t)a->request->op->id);
   BSON_APPEND_UTF8(to, "story", hex);
@@ -179,9 +178,9 @@ static void finish_record(struct account *a, uint64_t story, bson_t *to) {
   BSON_APPEND_DOUBLE(to, "ms", record_ms(a->us));
   doc_append_num(to, "calls", a->trace->calls);
   if (a->cause) {
-    BSON_APPEND_DOCUMENT_BEGIN(to, "cause", &cause);
-    trace_step_append_name(a->cause, &cause);
-    bson_append_document_end(to, &cause);
+    bson_t *cause = DOC_BEGIN(to, "cause");
+    trace_step_append_name(a->cause, cause);
+    bson_append_document_end(to, cause);
   }
   trace_steps_append(&a->steps, a->trace->start_us, RECORD_BYTES, to);
 }

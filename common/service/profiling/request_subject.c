@@ -25,7 +25,6 @@ static bool holds_conditions(const bson_iter_t *field) {
 // Each level adds a bracket, so the limit on the text also limits the recursion.
 static void add_shape(struct buf *text, const bson_t *doc, bool is_list) {
   bson_iter_t it;
-  bson_t inner;
   const char *separator = "";
   buf_printf(text, is_list ? "[" : "{");
   for (bool more = bson_iter_init(&it, doc); more && text->len <= SHAPE_BYTES && bson_iter_next(&it);
@@ -34,8 +33,8 @@ static void add_shape(struct buf *text, const bson_t *doc, bool is_list) {
     bool has_branches = BSON_ITER_HOLDS_ARRAY(&it) && is_logical(name);
     buf_printf(text, "%s%.*s%s", separator, is_list ? 0 : SHAPE_BYTES, name, is_list ? "" : ": ");
     if (has_branches || (is_list ? BSON_ITER_HOLDS_DOCUMENT(&it) : holds_conditions(&it))) {
-      iter_doc(&inner, &it);
-      add_shape(text, &inner, has_branches);
+      const bson_t *inner = ITER_DOC(&it);
+      add_shape(text, inner, has_branches);
     } else {
       buf_printf(text, "?");
     }

@@ -38,17 +38,17 @@ static bool is_secret(const bson_iter_t *field, bool carried) {
 void secrets_append_field(bson_t *to, const bson_iter_t *field, bool carried) {
   const char *name = bson_iter_key(field);
   bool array = BSON_ITER_HOLDS_ARRAY(field);
-  bson_t inner, shown;
-  iter_doc(&inner, field);
+  bson_t shown;
+  const bson_t *inner = ITER_DOC(field);
   if (is_secret(field, carried)) {
     BSON_APPEND_UTF8(to, name, "xxx");
-  } else if (bson_empty(&inner)) {
+  } else if (bson_empty(inner)) {
     doc_append_iter(to, NULL, field);
-  } else if (inner.len > SEARCHED_BYTES) {
+  } else if (inner->len > SEARCHED_BYTES) {
     BCON_APPEND(to, name, "{", "$truncated", BCON_BOOL(true), "}");
   } else {
     (array ? bson_append_array_begin : bson_append_document_begin)(to, name, -1, &shown);
-    secrets_append_fields(&shown, &inner);
+    secrets_append_fields(&shown, inner);
     (array ? bson_append_array_end : bson_append_document_end)(to, &shown);
   }
 }

@@ -74,23 +74,22 @@ void top_count(struct top *t, const struct request *r, int64_t micros) {
 
 static bool append_usage(void *ctx, const void *key, size_t len, void *value) {
   const struct usage *u = value;
-  bson_t doc, one;
+  bson_t doc;
   bson_append_document_begin(ctx, key, (int)len, &doc);
   for (int i = 0; i < USES; i++) {
-    bson_append_document_begin(&doc, names[i], -1, &one);
-    doc_append_num(&one, "time", u->micros[i]);
-    doc_append_num(&one, "count", u->count[i]);
-    bson_append_document_end(&doc, &one);
+    bson_t *one = DOC_BEGIN(&doc, names[i]);
+    doc_append_num(one, "time", u->micros[i]);
+    doc_append_num(one, "count", u->count[i]);
+    bson_append_document_end(&doc, one);
   }
   bson_append_document_end(ctx, &doc);
   return true;
 }
 
 void top_append(struct top *t, bson_t *reply) {
-  bson_t totals;
   map_each(t->by_ns, forget_dropped, t);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "totals", &totals);
-  BSON_APPEND_UTF8(&totals, "note", "all times in microseconds");
-  map_each(t->by_ns, append_usage, &totals);
-  bson_append_document_end(reply, &totals);
+  bson_t *totals = DOC_BEGIN(reply, "totals");
+  BSON_APPEND_UTF8(totals, "note", "all times in microseconds");
+  map_each(t->by_ns, append_usage, totals);
+  bson_append_document_end(reply, totals);
 }

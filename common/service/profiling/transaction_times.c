@@ -39,12 +39,11 @@ int64_t transaction_times_active_us(const struct transaction_times *t) {
 }
 
 void transaction_append_parameters(bson_t *doc, const char *name, int64_t txn_number, const bson_t *read_concern) {
-  bson_t parameters;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, name, &parameters);
-  BSON_APPEND_INT64(&parameters, "txnNumber", txn_number);
-  BSON_APPEND_BOOL(&parameters, "autocommit", false);
-  if (read_concern) BSON_APPEND_DOCUMENT(&parameters, "readConcern", read_concern);
-  bson_append_document_end(doc, &parameters);
+  bson_t *parameters = DOC_BEGIN(doc, name);
+  BSON_APPEND_INT64(parameters, "txnNumber", txn_number);
+  BSON_APPEND_BOOL(parameters, "autocommit", false);
+  if (read_concern) BSON_APPEND_DOCUMENT(parameters, "readConcern", read_concern);
+  bson_append_document_end(doc, parameters);
 }
 
 void transaction_append_wall_time(bson_t *doc, const char *name, int64_t wall_ms) {
@@ -68,17 +67,16 @@ void transaction_times_append(const struct transaction_times *t, bson_t *doc) {
 void transaction_append_idle(bson_t *array, uint32_t *n, const char *host, const struct transaction_times *t,
                              const bson_t *lsid, const bson_t *transaction) {
   struct bson_array rows = {.bson = array, .n = (*n)++};
-  bson_t doc;
-  bson_array_begin_doc(&rows, &doc);
-  BSON_APPEND_UTF8(&doc, "type", "idleSession");
-  BSON_APPEND_UTF8(&doc, "host", host);
-  BSON_APPEND_UTF8(&doc, "desc", "inactive transaction");
-  BSON_APPEND_UTF8(&doc, "client", t->client);
-  BSON_APPEND_INT64(&doc, "connectionId", (int64_t)t->connection);
-  if (t->application[0]) BSON_APPEND_UTF8(&doc, "appName", t->application);
-  BSON_APPEND_DOCUMENT(&doc, "lsid", lsid);
-  BSON_APPEND_DOCUMENT(&doc, "transaction", transaction);
-  BSON_APPEND_BOOL(&doc, "waitingForLock", false);
-  BSON_APPEND_BOOL(&doc, "active", false);
-  bson_array_end_doc(&rows, &doc);
+  bson_t *doc = BSON_ARRAY_BEGIN_DOC(&rows);
+  BSON_APPEND_UTF8(doc, "type", "idleSession");
+  BSON_APPEND_UTF8(doc, "host", host);
+  BSON_APPEND_UTF8(doc, "desc", "inactive transaction");
+  BSON_APPEND_UTF8(doc, "client", t->client);
+  BSON_APPEND_INT64(doc, "connectionId", (int64_t)t->connection);
+  if (t->application[0]) BSON_APPEND_UTF8(doc, "appName", t->application);
+  BSON_APPEND_DOCUMENT(doc, "lsid", lsid);
+  BSON_APPEND_DOCUMENT(doc, "transaction", transaction);
+  BSON_APPEND_BOOL(doc, "waitingForLock", false);
+  BSON_APPEND_BOOL(doc, "active", false);
+  bson_array_end_doc(&rows, doc);
 }

@@ -29,7 +29,6 @@ static bool check_first_stage(const bson_t *command, struct error *err) {
 
 // Searches a pipeline, projection or sort at every depth for stages and operators that are outside the Stable API.
 static bool check_nested(const bson_t *doc, struct error *err) {
-  bson_t child;
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!check_stage_name(name, err)) return false;
@@ -37,20 +36,19 @@ static bool check_nested(const bson_t *doc, struct error *err) {
         known_fields_contain("indexKey textScore searchScore searchHighlights", bson_iter_utf8(&it, NULL)))
       return not_allowed(err, "$meta field", bson_iter_utf8(&it, NULL));
     if (!strcmp(name, "$literal") || (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it))) continue;
-    iter_doc(&child, &it);
-    if (!strcmp(name, "$collStats") && bson_count_keys(&child) != (doc_has(&child, "count") ? 1 : 0))
+    const bson_t *child = ITER_DOC(&it);
+    if (!strcmp(name, "$collStats") && bson_count_keys(child) != (doc_has(child, "count") ? 1 : 0))
       return error_set(err, ERR_APIStrictError, "only the 'count' option to $collStats is supported in API Version 1");
-    if (!check_nested(&child, err)) return false;
+    if (!check_nested(child, err)) return false;
   }
   return true;
 }
 
 static bool check_indexes(const bson_t *indexes, struct error *err) {
-  bson_t index;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
-    iter_doc(&index, &it);
-    for (bson_iter_t field = doc_children(&index, "key"); bson_iter_next(&field);)
+    const bson_t *index = ITER_DOC(&it);
+    for (bson_iter_t field = doc_children(index, "key"); bson_iter_next(&field);)
       if (BSON_ITER_HOLDS_UTF8(&field) && !strcmp(bson_iter_utf8(&field, NULL), "text"))
         return error_set(err, ERR_APIStrictError, "text indexes cannot be created with apiStrict: true");
   }

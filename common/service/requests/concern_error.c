@@ -30,26 +30,24 @@ void concern_append_limit(bson_t *body, int64_t limit_ms) {
 }
 
 static void append_concern(bson_t *info, const bson_t *given) {
-  bson_t concern;
-  BSON_APPEND_DOCUMENT_BEGIN(info, "writeConcern", &concern);
-  bson_concat(&concern, given);
-  if (!doc_has(given, "wtimeout")) BSON_APPEND_INT32(&concern, "wtimeout", 0);
-  if (!doc_has(given, "provenance")) BSON_APPEND_UTF8(&concern, "provenance", "clientSupplied");
-  bson_append_document_end(info, &concern);
+  bson_t *concern = DOC_BEGIN(info, "writeConcern");
+  bson_concat(concern, given);
+  if (!doc_has(given, "wtimeout")) BSON_APPEND_INT32(concern, "wtimeout", 0);
+  if (!doc_has(given, "provenance")) BSON_APPEND_UTF8(concern, "provenance", "clientSupplied");
+  bson_append_document_end(info, concern);
 }
 
 void concern_error_append(bson_t *reply, const bson_t *concern, const struct error *err) {
   char name[24];
-  bson_t doc, info;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "writeConcernError", &doc);
-  BSON_APPEND_INT32(&doc, "code", err->code);
-  BSON_APPEND_UTF8(&doc, "codeName", error_code_name(err->code, name));
-  BSON_APPEND_UTF8(&doc, "errmsg", err->message);
-  BSON_APPEND_DOCUMENT_BEGIN(&doc, "errInfo", &info);
-  if (err->code == ERR_WriteConcernFailed) BSON_APPEND_BOOL(&info, "wtimeout", true);
-  if (concern) append_concern(&info, concern);
-  bson_append_document_end(&doc, &info);
-  bson_append_document_end(reply, &doc);
+  bson_t *doc = DOC_BEGIN(reply, "writeConcernError");
+  BSON_APPEND_INT32(doc, "code", err->code);
+  BSON_APPEND_UTF8(doc, "codeName", error_code_name(err->code, name));
+  BSON_APPEND_UTF8(doc, "errmsg", err->message);
+  bson_t *info = DOC_BEGIN(doc, "errInfo");
+  if (err->code == ERR_WriteConcernFailed) BSON_APPEND_BOOL(info, "wtimeout", true);
+  if (concern) append_concern(info, concern);
+  bson_append_document_end(doc, info);
+  bson_append_document_end(reply, doc);
 }
 
 void concern_error_append_code(bson_t *reply, const bson_t *concern, int32_t code) {

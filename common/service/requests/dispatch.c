@@ -300,26 +300,24 @@ void dispatcher_metrics(const struct dispatcher *d, bson_t *out) {
   bson_append_int64(out, "<UNKNOWN>", -1, d->unknown);
   for (size_t i = 0; i < d->n_entries; i++) {
     const struct entry *e = &d->entries[i];
-    bson_t one;
-    BSON_APPEND_DOCUMENT_BEGIN(out, e->command.name, &one);
-    BSON_APPEND_INT64(&one, "failed", e->metrics.failed);
-    BSON_APPEND_INT64(&one, "total", e->metrics.total);
-    bson_append_document_end(out, &one);
+    bson_t *one = DOC_BEGIN(out, e->command.name);
+    BSON_APPEND_INT64(one, "failed", e->metrics.failed);
+    BSON_APPEND_INT64(one, "total", e->metrics.total);
+    bson_append_document_end(out, one);
   }
 }
 
 void dispatcher_list(const struct dispatcher *d, bson_t *out) {
-  bson_t commands, one;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "commands", &commands);
+  bson_t *commands = DOC_BEGIN(out, "commands");
   for (size_t i = 0; i < d->n_entries; i++) {
     const struct command *c = &d->entries[i].command;
     if (c->flags & CMD_INTERNAL) continue;
-    BSON_APPEND_DOCUMENT_BEGIN(&commands, c->name, &one);
-    BSON_APPEND_UTF8(&one, "help", c->help ? c->help : "");
-    BSON_APPEND_BOOL(&one, "requiresAuth", d->hooks.guard && !d->hooks.guard->is_open(d->hooks.guard, c));
-    BSON_APPEND_BOOL(&one, "secondaryOk", c->flags & CMD_READ);
-    BSON_APPEND_BOOL(&one, "adminOnly", c->flags & CMD_ADMIN_ONLY);
-    bson_append_document_end(&commands, &one);
+    bson_t *one = DOC_BEGIN(commands, c->name);
+    BSON_APPEND_UTF8(one, "help", c->help ? c->help : "");
+    BSON_APPEND_BOOL(one, "requiresAuth", d->hooks.guard && !d->hooks.guard->is_open(d->hooks.guard, c));
+    BSON_APPEND_BOOL(one, "secondaryOk", c->flags & CMD_READ);
+    BSON_APPEND_BOOL(one, "adminOnly", c->flags & CMD_ADMIN_ONLY);
+    bson_append_document_end(commands, one);
   }
-  bson_append_document_end(out, &commands);
+  bson_append_document_end(out, commands);
 }

@@ -80,9 +80,8 @@ bool field_below(struct error *err, const char *field, int64_t least, int64_t ac
 
 // The options of a cursor.
 static bool check_cursor(const bson_iter_t *at, struct error *err) {
-  bson_t options;
-  iter_doc(&options, at);
-  for (bson_iter_t it = doc_iter(&options); bson_iter_next(&it);) {
+  const bson_t *options = ITER_DOC(at);
+  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "batchSize") != 0) {
       return error_set(err, ERR_IDLUnknownField, "BSON field 'cursor.%s' is an unknown field.", bson_iter_key(&it));
     }
@@ -225,15 +224,14 @@ static bool check_values(const struct command_definition *k, const bson_t *doc, 
       !BSON_ITER_HOLDS_ARRAY(&it)) {
     return error_set(err, ERR_FailedToParse, "Update argument must be either an object or an array");
   }
-  bson_t list;
   if (strcmp(k->name, "update") != 0) return true;
   if (doc_get(doc, "u", &it) && BSON_ITER_HOLDS_ARRAY(&it)) {
-    iter_doc(&list, &it);
-    if (!check_pipeline(&list, err)) return false;
+    const bson_t *list = ITER_DOC(&it);
+    if (!check_pipeline(list, err)) return false;
   }
   if (!doc_get(doc, "arrayFilters", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) return true;
-  iter_doc(&list, &it);
-  return check_array_filters(&list, err);
+  const bson_t *list = ITER_DOC(&it);
+  return check_array_filters(list, err);
 }
 
 static bool check_statement(const struct command_definition *k, const bson_t *doc, struct error *err) {
@@ -255,7 +253,7 @@ static bool check_statements(const struct command_definition *k, const struct re
 
 // explain: its verbosity, and the command inside, which is held to its own fields.
 static bool check_explained(const struct request *r, struct error *err) {
-  bson_t inner, list, doc;
+  bson_t inner, list;
   bson_iter_t it;
   const char *verbosity = doc_str(r->body, "verbosity", "queryPlanner");
   if (strcmp(verbosity, "queryPlanner") != 0 && strcmp(verbosity, "executionStats") != 0 &&
@@ -270,8 +268,8 @@ static bool check_explained(const struct request *r, struct error *err) {
   bool more = k->statements && doc_doc(&inner, k->statements, &list) && bson_iter_init(&it, &list);
   while (more && bson_iter_next(&it)) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue; // for the handler to refuse
-    iter_doc(&doc, &it);
-    if (!check_statement(k, &doc, err)) return false;
+    const bson_t *doc = ITER_DOC(&it);
+    if (!check_statement(k, doc, err)) return false;
   }
   return true;
 }

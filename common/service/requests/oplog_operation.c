@@ -30,13 +30,12 @@ static const char *text_of(const bson_t *doc, const char *field) {
 
 static const bson_t *document_of(struct parser *p, const bson_t *holder, const char *field) {
   bson_iter_t it;
-  bson_t view;
   if (!doc_get(holder, field, &it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) {
     error_set(p->err, ERR_FailedToParse, "An operation of applyOps needs a document in the field '%s'", field);
     return NULL;
   }
-  iter_doc(&view, &it);
-  return arena_bson_view(p->arena, bson_get_data(&view), view.len);
+  const bson_t *view = ITER_DOC(&it);
+  return arena_bson_view(p->arena, bson_get_data(view), view->len);
 }
 
 static bool has_diff(const bson_t *o) {
@@ -168,13 +167,13 @@ static void add_index(struct parser *p, struct bson_array *indexes, const bson_t
 
 static void translate_indexes(struct parser *p, const bson_t *object, const bson_iter_t *first, bson_t *command) {
   struct bson_array indexes = {.bson = arena_bson(p->arena)};
-  bson_t list, spec;
+  bson_t list;
   if (!strcmp(bson_iter_key(first), "createIndexes")) {
     add_index(p, &indexes, object);
   } else if (doc_doc(object, "indexes", &list)) {
     for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
-      iter_doc(&spec, &it);
-      add_index(p, &indexes, &spec);
+      const bson_t *spec = ITER_DOC(&it);
+      add_index(p, &indexes, spec);
     }
   }
   doc_append_iter(command, "createIndexes", first);

@@ -157,9 +157,8 @@ static bool take_query(struct request *r, struct error *err) {
   if (r->message->flags & QUERY_SECONDARY_OK) r->read_mode = READ_SECONDARY_PREFERRED;
   bson_iter_t it;
   if (!doc_get(r->body, "$query", &it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return true;
-  bson_t view;
-  iter_doc(&view, &it);
-  r->body = arena_bson_view(r->op->arena, bson_get_data(&view), view.len);
+  const bson_t *view = ITER_DOC(&it);
+  r->body = arena_bson_view(r->op->arena, bson_get_data(view), view->len);
   return true;
 }
 
@@ -228,11 +227,11 @@ void request_detached(struct request *out, struct operation *op, void *daemon, c
 }
 
 bool command_writes_output(const bson_t *command) {
-  bson_t pipeline, stage;
+  bson_t pipeline;
   if (!doc_doc(command, "pipeline", &pipeline)) return doc_has(command, "out");
   for (bson_iter_t it = doc_iter(&pipeline); bson_iter_next(&it);) {
-    iter_doc(&stage, &it);
-    if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return true;
+    const bson_t *stage = ITER_DOC(&it);
+    if (doc_has(stage, "$out") || doc_has(stage, "$merge")) return true;
   }
   return false;
 }

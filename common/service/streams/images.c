@@ -79,9 +79,8 @@ static const bson_t *first_result(struct operation *op, struct lookup *l) {
   op_apart(op, 1, run_command, l);
   if (!l->ok || !bson_iter_init(&it, l->reply) || !bson_iter_find_descendant(&it, "cursor.firstBatch.0", &found))
     return NULL;
-  bson_t doc;
-  iter_doc(&doc, &found);
-  return doc_copy(l->arena, &doc);
+  const bson_t *doc = ITER_DOC(&found);
+  return doc_copy(l->arena, doc);
 }
 
 static bool has_uuid(struct operation *op, struct lookup *l, const uint8_t uuid[16]) {
@@ -103,15 +102,14 @@ static const bson_t *filter_of_key(struct arena *a, const bson_t *key) {
 }
 
 static const bson_t *find_by_key(struct operation *op, struct lookup *l, const bson_t *key, uint64_t ts, bool simple) {
-  bson_t concern;
   l->body = arena_bson(l->arena);
   BCON_APPEND(l->body, "find", BCON_UTF8(l->collection), "filter", BCON_DOCUMENT(filter_of_key(l->arena, key)), "limit",
               BCON_INT32(1), "singleBatch", BCON_BOOL(true));
   if (simple) BCON_APPEND(l->body, "collation", "{", "locale", "simple", "}");
-  BSON_APPEND_DOCUMENT_BEGIN(l->body, "readConcern", &concern);
-  BSON_APPEND_UTF8(&concern, "level", "majority");
-  doc_append_ts(&concern, "afterClusterTime", ts);
-  bson_append_document_end(l->body, &concern);
+  bson_t *concern = DOC_BEGIN(l->body, "readConcern");
+  BSON_APPEND_UTF8(concern, "level", "majority");
+  doc_append_ts(concern, "afterClusterTime", ts);
+  bson_append_document_end(l->body, concern);
   return first_result(op, l);
 }
 

@@ -141,12 +141,11 @@ bool stream_spec_watches(const struct stream_spec *s, const char *ns) {
 
 // A $fill by a method is a window over all documents.
 static bool fills_by_method(const bson_iter_t *stage) {
-  bson_t spec, field;
   if (strcmp(bson_iter_key(stage), "$fill") != 0) return false;
-  iter_doc(&spec, stage);
-  for (bson_iter_t it = doc_children(&spec, "output"); bson_iter_next(&it);) {
-    iter_doc(&field, &it);
-    if (doc_has(&field, "method")) return true;
+  const bson_t *spec = ITER_DOC(stage);
+  for (bson_iter_t it = doc_children(spec, "output"); bson_iter_next(&it);) {
+    const bson_t *field = ITER_DOC(&it);
+    if (doc_has(field, "method")) return true;
   }
   return false;
 }
@@ -200,10 +199,9 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
   if (argument.value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, NOT_AN_OBJECT, "%s must take a nested object but found: %s: %s", STAGE, STAGE,
                      value_text(a, &argument));
-  bson_t view;
-  doc_view(&view, argument.value.v_doc.data, argument.value.v_doc.data_len);
+  const bson_t *view = VALUE_DOC(&argument);
   bson_t *doc = arena_bson(a);
-  for (bson_iter_t it = doc_iter(&view); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(view); bson_iter_next(&it);) {
     if (!check_field(&it, err)) return false;
     if (!BSON_ITER_HOLDS_NULL(&it)) doc_append_iter(doc, NULL, &it);
   }

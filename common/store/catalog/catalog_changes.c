@@ -31,7 +31,7 @@ static void ignored(const struct change *c, const char *why) {
 // What a new file of the collection begins with.
 static void definitions_of(const struct collection_core *c, bool own_id, bson_t *out) {
   table_definitions(out, c->uuid, own_id, c->shard_key);
-  bson_t rows, row;
+  bson_t rows;
   BSON_APPEND_ARRAY_BEGIN(out, "x", &rows);
   uint32_t n = 0;
   for (size_t i = 0; i < c->n_indexes; i++) {
@@ -39,11 +39,11 @@ static void definitions_of(const struct collection_core *c, bool own_id, bson_t 
     char buffer[16];
     const char *name;
     bson_uint32_to_string(n++, &name, buffer, sizeof buffer);
-    BSON_APPEND_DOCUMENT_BEGIN(&rows, name, &row);
-    BSON_APPEND_INT64(&row, "id", c->indexes[i].id);
-    BSON_APPEND_DOCUMENT(&row, "spec", c->indexes[i].spec);
-    BSON_APPEND_BOOL(&row, "ready", c->indexes[i].ready);
-    bson_append_document_end(&rows, &row);
+    bson_t *row = DOC_BEGIN(&rows, name);
+    BSON_APPEND_INT64(row, "id", c->indexes[i].id);
+    BSON_APPEND_DOCUMENT(row, "spec", c->indexes[i].spec);
+    BSON_APPEND_BOOL(row, "ready", c->indexes[i].ready);
+    bson_append_document_end(&rows, row);
   }
   bson_append_array_end(out, &rows);
 }
@@ -105,9 +105,9 @@ static void add_first_indexes(struct collection_core *c, const struct change *ch
   bson_iter_t it;
   if (!change_doc_view(ch->indexes, &rows) || !bson_iter_init(&it, &rows)) return;
   while (bson_iter_next(&it)) {
-    bson_t row, spec;
-    iter_doc(&row, &it);
-    if (doc_doc(&row, "spec", &spec)) core_add_index(c, (uint32_t)doc_i64(&row, "id", 0), &spec, true);
+    bson_t spec;
+    const bson_t *row = ITER_DOC(&it);
+    if (doc_doc(row, "spec", &spec)) core_add_index(c, (uint32_t)doc_i64(row, "id", 0), &spec, true);
   }
 }
 

@@ -56,14 +56,13 @@ static bool check_log_reaches(const struct store *s, struct db *d, struct error 
 
 static void read_manifest(struct store *s) {
   struct key blob = db_meta_blob(&s->catalog, "manifest");
-  bson_t manifest, row;
   s->pairing.manifest = map_new();
   if (!blob.data || !doc_validate(blob.data, blob.len, NULL)) return;
-  doc_view(&manifest, blob.data, blob.len);
-  for (bson_iter_t it = doc_iter(&manifest); bson_iter_next(&it);) {
+  const bson_t *manifest = DOC_VIEW(blob.data, blob.len);
+  for (bson_iter_t it = doc_iter(manifest); bson_iter_next(&it);) {
     struct manifest_row *r = object_new(sizeof *r);
-    iter_doc(&row, &it);
-    *r = (struct manifest_row){(uint64_t)doc_i64(&row, "a", 0), (uint64_t)doc_i64(&row, "i", 0)};
+    const bson_t *row = ITER_DOC(&it);
+    *r = (struct manifest_row){(uint64_t)doc_i64(row, "a", 0), (uint64_t)doc_i64(row, "i", 0)};
     free(map_puts(s->pairing.manifest, bson_iter_key(&it), r));
   }
 }
@@ -155,12 +154,11 @@ void pairing_stamp(void *store, struct db *d) {
 }
 
 void pairing_list_file(const struct store *s, const struct db *d, bson_t *manifest) {
-  bson_t row;
   if (d == &s->catalog) return;
-  BSON_APPEND_DOCUMENT_BEGIN(manifest, name_of(s, d), &row);
-  BSON_APPEND_INT64(&row, "a", (int64_t)d->committed);
-  BSON_APPEND_INT64(&row, "i", (int64_t)d->identity);
-  bson_append_document_end(manifest, &row);
+  bson_t *row = DOC_BEGIN(manifest, name_of(s, d));
+  BSON_APPEND_INT64(row, "a", (int64_t)d->committed);
+  BSON_APPEND_INT64(row, "i", (int64_t)d->identity);
+  bson_append_document_end(manifest, row);
 }
 
 void pairing_write_manifest(struct store *s, const bson_t *manifest) {

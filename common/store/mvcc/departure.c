@@ -50,9 +50,8 @@ void departure_remove_file(struct store_file *f) {
   sqlite3_bind_int64(rows, 1, 0);
   while (db_step(t->db, rows)) {
     struct key stored = column_document(t->db, rows);
-    bson_t doc;
-    doc_view(&doc, stored.data, stored.len);
-    departure_remove_document(c, sqlite3_column_int64(rows, 0), &doc);
+    const bson_t *doc = DOC_VIEW(stored.data, stored.len);
+    departure_remove_document(c, sqlite3_column_int64(rows, 0), doc);
   }
   table_cursor_back(t, CURSOR_FORWARD, rows);
 }

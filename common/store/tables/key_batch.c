@@ -67,13 +67,12 @@ static void compute_batch(void *arg) {
   for (size_t at = 0; at < b->documents.len;) {
     int64_t rid;
     uint32_t len;
-    bson_t doc;
     memcpy(&rid, b->documents.data + at, sizeof rid);
     at += sizeof rid;
     memcpy(&len, b->documents.data + at, sizeof len);
-    doc_view(&doc, b->documents.data + at, BSON_UINT32_FROM_LE(len));
-    at += doc.len;
-    if (!add_keys(b, a, rid, &doc, &allowance)) break;
+    const bson_t *doc = DOC_VIEW(b->documents.data + at, BSON_UINT32_FROM_LE(len));
+    at += doc->len;
+    if (!add_keys(b, a, rid, doc, &allowance)) break;
     b->done_rid = rid;
   }
   build_run_sort(&b->run);

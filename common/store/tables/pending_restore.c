@@ -22,11 +22,10 @@ static void restore_documents(struct table *t, int64_t first_rid) {
   while (db_step(t->db, s)) {
     int64_t rid = sqlite3_column_int64(s, 0);
     struct key bytes = column_document(t->db, s);
-    bson_t doc;
-    doc_view(&doc, bytes.data, bytes.len);
+    const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
     for (size_t n = 0; n < t->n_indexes; n++) {
       struct table_index *i = t->indexes[n];
-      if (i->pending.set && rid >= i->pending.first_rid) restore_document(i, a, rid, &doc);
+      if (i->pending.set && rid >= i->pending.first_rid) restore_document(i, a, rid, doc);
     }
   }
   table_cursor_back(t, CURSOR_FORWARD, s);

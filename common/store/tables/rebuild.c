@@ -31,14 +31,13 @@ static int64_t fill(struct table *t, struct table_index *i, bool report) {
     struct index_rows rows = {.index = i};
     struct index_keys keys;
     int32_t failed;
-    bson_t doc;
     arena_reset(a);
-    doc_view(&doc, bytes.data, bytes.len);
-    table_keys(i, a, &doc, &keys, &failed);
+    const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
+    table_keys(i, a, doc, &keys, &failed);
     table_add_rows(t, &rows, &keys, sqlite3_column_int64(s, 0));
     table_flush_rows(t, &rows);
     if (rows.duplicate_rid) failed = ERR_DuplicateKey;
-    if (failed && conflicts++ < MAX_LOGGED && report) log_conflict(t, i, a, &doc, failed);
+    if (failed && conflicts++ < MAX_LOGGED && report) log_conflict(t, i, a, doc, failed);
   }
   table_cursor_back(t, CURSOR_FORWARD, s);
   return conflicts;

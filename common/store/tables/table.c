@@ -196,38 +196,37 @@ void table_define(struct table *t, const bson_t *definitions) {
   bson_t key;
   t->shard_key = doc_doc(definitions, "sk", &key) ? bson_copy(&key) : bson_new();
   for (bson_iter_t it = doc_children(definitions, "x"); bson_iter_next(&it);) {
-    bson_t row;
-    iter_doc(&row, &it);
-    read_index(t, &row);
+    const bson_t *row = ITER_DOC(&it);
+    read_index(t, row);
   }
 }
 
 static void write_definitions(const struct table *t, bson_t *out) {
   table_definitions(out, t->uuid, t->own_id, t->shard_key);
-  bson_t rows, row;
+  bson_t rows;
   BSON_APPEND_ARRAY_BEGIN(out, "x", &rows);
   for (size_t n = 0; n < t->n_indexes; n++) {
     const struct table_index *i = t->indexes[n];
     char buffer[16];
     const char *name;
     bson_uint32_to_string((uint32_t)n, &name, buffer, sizeof buffer);
-    BSON_APPEND_DOCUMENT_BEGIN(&rows, name, &row);
-    BSON_APPEND_INT64(&row, "id", i->id);
-    BSON_APPEND_DOCUMENT(&row, "spec", i->spec);
-    BSON_APPEND_BOOL(&row, "ready", i->ready);
-    BSON_APPEND_BOOL(&row, "multikey", i->multikey);
-    BSON_APPEND_BOOL(&row, "conflict", i->conflict);
-    BSON_APPEND_BINARY(&row, "traits", BSON_SUBTYPE_BINARY, (const uint8_t *)&i->traits, sizeof i->traits);
-    BSON_APPEND_INT64(&row, "entries", i->entries);
-    BSON_APPEND_INT64(&row, "bytes", i->key_bytes);
-    if (*i->key_version) BSON_APPEND_UTF8(&row, "keyVersion", i->key_version);
-    if (i->rebuild_conflicts) BSON_APPEND_INT64(&row, "rebuildConflicts", i->rebuild_conflicts);
-    if (i->pending.first_rid) BSON_APPEND_INT64(&row, "firstPending", i->pending.first_rid);
+    bson_t *row = DOC_BEGIN(&rows, name);
+    BSON_APPEND_INT64(row, "id", i->id);
+    BSON_APPEND_DOCUMENT(row, "spec", i->spec);
+    BSON_APPEND_BOOL(row, "ready", i->ready);
+    BSON_APPEND_BOOL(row, "multikey", i->multikey);
+    BSON_APPEND_BOOL(row, "conflict", i->conflict);
+    BSON_APPEND_BINARY(row, "traits", BSON_SUBTYPE_BINARY, (const uint8_t *)&i->traits, sizeof i->traits);
+    BSON_APPEND_INT64(row, "entries", i->entries);
+    BSON_APPEND_INT64(row, "bytes", i->key_bytes);
+    if (*i->key_version) BSON_APPEND_UTF8(row, "keyVersion", i->key_version);
+    if (i->rebuild_conflicts) BSON_APPEND_INT64(row, "rebuildConflicts", i->rebuild_conflicts);
+    if (i->pending.first_rid) BSON_APPEND_INT64(row, "firstPending", i->pending.first_rid);
     if (i->buffered.last) {
-      BSON_APPEND_INT64(&row, "firstBuffered", i->buffered.first);
-      BSON_APPEND_INT64(&row, "lastBuffered", i->buffered.last);
+      BSON_APPEND_INT64(row, "firstBuffered", i->buffered.first);
+      BSON_APPEND_INT64(row, "lastBuffered", i->buffered.last);
     }
-    bson_append_document_end(&rows, &row);
+    bson_append_document_end(&rows, row);
   }
   bson_append_array_end(out, &rows);
 }

@@ -65,10 +65,9 @@ static int64_t build_documents(struct table *t, struct table_index *i, int64_t *
   sqlite3_bind_int64(s, 1, *rid);
   for (; count < n && *rid < last && db_step(t->db, s); count++) {
     struct key bytes = column_document(t->db, s);
-    bson_t doc;
-    doc_view(&doc, bytes.data, bytes.len);
+    const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
     *rid = sqlite3_column_int64(s, 0);
-    build_document(t, a, &rows, *rid, &doc);
+    build_document(t, a, &rows, *rid, doc);
     if (arena_bytes(a) > TABLE_KEPT_KEY_BYTES) release_keys(t, a, &rows);
   }
   table_cursor_back(t, CURSOR_FORWARD, s);

@@ -53,9 +53,8 @@ static size_t rids_by_scan(struct table *t, struct key min, struct key max, size
     arena_reset(scratch);
     struct key bytes = column_document(t->db, s);
     struct shard_point at;
-    bson_t doc;
-    doc_view(&doc, bytes.data, bytes.len);
-    if (!path_shard_point(scratch, &doc, t->shard_key, &at, NULL)) continue;
+    const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
+    if (!path_shard_point(scratch, doc, t->shard_key, &at, NULL)) continue;
     if (key_compare(at.key, min) >= 0 && (!max.len || key_compare(at.key, max) < 0))
       rids[found++] = sqlite3_column_int64(s, 0);
   }

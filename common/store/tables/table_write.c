@@ -140,10 +140,9 @@ bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
     insert_document(t, a, rid, doc);
     return false;
   }
-  bson_t old;
-  doc_view(&old, bytes.data, bytes.len);
-  if (changed) changed(ctx, rid, &old);
-  replace_document(t, a, rid, &old, doc);
+  const bson_t *old = DOC_VIEW(bytes.data, bytes.len);
+  if (changed) changed(ctx, rid, old);
+  replace_document(t, a, rid, old, doc);
   table_cursor_back(t, CURSOR_GET, held);
   return true;
 }
@@ -177,13 +176,12 @@ bool table_patch(struct table *t, struct arena *a, int64_t rid, struct patch pat
   sqlite3_stmt *held;
   struct key bytes;
   if (!table_get(t, rid, &held, &bytes)) return true;
-  bson_t old;
-  doc_view(&old, bytes.data, bytes.len);
-  bool fits = patch_fits(patch, &old);
+  const bson_t *old = DOC_VIEW(bytes.data, bytes.len);
+  bool fits = patch_fits(patch, old);
   if (fits) {
     t->changed = true;
-    if (changed) changed(ctx, rid, &old);
-    patch_document(t, a, rid, &old, stored_document_is_compressed(column_key(held, 1)), patch);
+    if (changed) changed(ctx, rid, old);
+    patch_document(t, a, rid, old, stored_document_is_compressed(column_key(held, 1)), patch);
   }
   table_cursor_back(t, CURSOR_GET, held);
   return fits;
@@ -195,15 +193,14 @@ size_t table_remove(struct table *t, struct arena *a, int64_t rid,
   sqlite3_stmt *held;
   struct key bytes;
   if (!table_get(t, rid, &held, &bytes)) return 0;
-  bson_t doc;
-  doc_view(&doc, bytes.data, bytes.len);
+  const bson_t *doc = DOC_VIEW(bytes.data, bytes.len);
   struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
-    erase_keys(t, t->indexes[n], arena_for_keys(a, &own), rid, &doc);
+    erase_keys(t, t->indexes[n], arena_for_keys(a, &own), rid, doc);
     (void)unbuffer(t->indexes[n], rid);
   }
-  if (gone) gone(ctx, rid, &doc);
-  size_t size = doc.len;
+  if (gone) gone(ctx, rid, doc);
+  size_t size = doc->len;
   table_cursor_back(t, CURSOR_GET, held);
   sqlite3_stmt *s = erasing(t);
   sqlite3_bind_int64(s, 1, rid);

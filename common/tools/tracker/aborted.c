@@ -225,10 +225,9 @@ static bool is_retried_by(const struct aborted *x, const struct request *r, cons
 static int end_sessions(struct aborted_transactions *all, const struct request *r) {
   int n = 0;
   uint8_t lsid[16];
-  bson_t session;
   for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "endSessions")); bson_iter_next(&it);) {
-    iter_doc(&session, &it);
-    if (!doc_uuid(&session, "id", lsid) || !*find(all, lsid)) continue;
+    const bson_t *session = ITER_DOC(&it);
+    if (!doc_uuid(session, "id", lsid) || !*find(all, lsid)) continue;
     n += record(all, find(all, lsid));
   }
   return n;

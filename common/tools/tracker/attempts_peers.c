@@ -42,22 +42,21 @@ bool attempt_share(struct request *r, const struct attempt *x) {
 bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err) {
   struct tracker *t = process_tracker;
   uint8_t lsid[16];
-  bson_t doc;
   if (!read_session(r, lsid, err)) return false;
   struct attempt *x = attempts_begin(t, lsid, doc_i64(r->body, "number", 0), doc_i64(r->body, "began", 0));
   x->failed = true;
   x->conflicted = doc_bool(r->body, "conflicted", false);
   bson_strncpy(x->victim.token, doc_str(r->body, "token", ""), sizeof x->victim.token);
   for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "steps")); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    int64_t method = doc_i64(&doc, "method", -1);
+    const bson_t *doc = ITER_DOC(&it);
+    int64_t method = doc_i64(doc, "method", -1);
     if (method < METHOD_FIND || method > METHOD_FIND_AND_MODIFY) continue;
     struct step s = {.method = (enum method)method,
-                     .ns = doc_str(&doc, "ns", ""),
-                     .shape = part_at(r->op->arena, &doc, "shape"),
-                     .origin = origin_at(t, doc_str(&doc, "file", ""), (int32_t)doc_i64(&doc, "line", 0)),
-                     .had_effect = doc_bool(&doc, "hadEffect", false)};
-    s.origin.in_callback = doc_bool(&doc, "inCallback", false);
+                     .ns = doc_str(doc, "ns", ""),
+                     .shape = part_at(r->op->arena, doc, "shape"),
+                     .origin = origin_at(t, doc_str(doc, "file", ""), (int32_t)doc_i64(doc, "line", 0)),
+                     .had_effect = doc_bool(doc, "hadEffect", false)};
+    s.origin.in_callback = doc_bool(doc, "inCallback", false);
     attempt_add_step(x, &s);
   }
   return true;

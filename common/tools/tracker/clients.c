@@ -55,10 +55,9 @@ static void join(struct clients *all, struct pair senders) {
 // A client that closes lists its sessions, including those that have used only the connections to one member.
 static void join_ended_sessions(struct clients *all, const struct request *r, uint64_t connection) {
   uint8_t lsid[16];
-  bson_t session;
   for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "endSessions")); bson_iter_next(&it);) {
-    iter_doc(&session, &it);
-    if (doc_uuid(&session, "id", lsid)) join(all, (struct pair){hash_bytes(0, lsid, sizeof lsid), connection});
+    const bson_t *session = ITER_DOC(&it);
+    if (doc_uuid(session, "id", lsid)) join(all, (struct pair){hash_bytes(0, lsid, sizeof lsid), connection});
   }
 }
 

@@ -24,16 +24,15 @@ int64_t fault_history_add(struct fault_history *h, const struct fault_event *e) 
   h->counts[e->kind]++;
   if (!h->events.bson) h->events.bson = bson_new();
   if (h->events.n == MAX_FAULT_EVENTS || h->events.bson->len > EVENTS_BYTES) return 0;
-  bson_t one;
-  bson_array_begin_doc(&h->events, &one);
-  BSON_APPEND_DATE_TIME(&one, "at", e->at_ms);
-  BSON_APPEND_UTF8(&one, "action", action);
-  BSON_APPEND_UTF8(&one, "target", e->target);
-  if (e->detail) BSON_APPEND_UTF8(&one, "detail", e->detail);
-  BSON_APPEND_UTF8(&one, "moment", moment_names[e->moment]);
-  doc_append_num(&one, "operation", e->operation);
-  bson_concat(&one, e->subject);
-  bson_array_end_doc(&h->events, &one);
+  bson_t *one = BSON_ARRAY_BEGIN_DOC(&h->events);
+  BSON_APPEND_DATE_TIME(one, "at", e->at_ms);
+  BSON_APPEND_UTF8(one, "action", action);
+  BSON_APPEND_UTF8(one, "target", e->target);
+  if (e->detail) BSON_APPEND_UTF8(one, "detail", e->detail);
+  BSON_APPEND_UTF8(one, "moment", moment_names[e->moment]);
+  doc_append_num(one, "operation", e->operation);
+  bson_concat(one, e->subject);
+  bson_array_end_doc(&h->events, one);
   return h->forgotten + h->events.n;
 }
 
@@ -62,14 +61,13 @@ void fault_history_clear(struct fault_history *h) {
 
 static void export_events(const struct fault_history *h, bson_t *reply) {
   struct bson_array events = BSON_ARRAY_BEGIN(reply, "events");
-  bson_t stored, one;
   for (bson_iter_t it = doc_iter(h->events.bson); bson_iter_next(&it);) {
     enum fault_outcome outcome = h->outcomes[events.n];
-    iter_doc(&stored, &it);
-    bson_array_begin_doc(&events, &one);
-    bson_concat(&one, &stored);
-    if (outcome != OUTCOME_UNKNOWN) BSON_APPEND_UTF8(&one, "outcome", outcome_names[outcome]);
-    bson_array_end_doc(&events, &one);
+    const bson_t *stored = ITER_DOC(&it);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&events);
+    bson_concat(one, stored);
+    if (outcome != OUTCOME_UNKNOWN) BSON_APPEND_UTF8(one, "outcome", outcome_names[outcome]);
+    bson_array_end_doc(&events, one);
   }
   bson_array_end(reply, &events);
 }
@@ -201,18 +199,17 @@ static void append_totals(struct arena *a, struct merged *m, bson_t *chaos) {
 }
 
 static void append_merged(struct arena *a, struct merged *m, int64_t seed, bson_t *reply) {
-  bson_t chaos, part;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "chaos", &chaos);
-  doc_append_num(&chaos, "seed", seed);
-  append_events(a, m, &chaos);
-  BSON_APPEND_DOCUMENT_BEGIN(&chaos, "counts", &part);
+  bson_t *chaos = DOC_BEGIN(reply, "chaos");
+  doc_append_num(chaos, "seed", seed);
+  append_events(a, m, chaos);
+  bson_t *part = DOC_BEGIN(chaos, "counts");
   // A program may expect every counter of a run with --chaos=all to be positive, so later kinds appear only if enabled.
   int64_t listed = m->enabled | (process_tracker->host.fault_kinds & ((1u << FAULT_CONFLICT) - 1));
   for (size_t k = 0; k < FAULT_KINDS; k++)
-    if (listed & 1 << k) doc_append_num(&part, fault_kinds[k].counter, m->counts[k]);
-  bson_append_document_end(&chaos, &part);
-  append_totals(a, m, &chaos);
-  bson_append_document_end(reply, &chaos);
+    if (listed & 1 << k) doc_append_num(part, fault_kinds[k].counter, m->counts[k]);
+  bson_append_document_end(chaos, part);
+  append_totals(a, m, chaos);
+  bson_append_document_end(reply, chaos);
 }
 
 static void free_merged(struct merged *m) {

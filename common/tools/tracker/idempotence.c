@@ -68,10 +68,9 @@ static const char *path_read_by(const char *text) {
 
 // The depth of the recursion is bounded by DOC_MAX_DEPTH.
 static bool reads_overwritten(const struct written_paths *w, const bson_iter_t *expression) {
-  bson_t argument;
   if (is_stage(expression, "$literal")) return false;
-  iter_doc(&argument, expression);
-  if (is_stage(expression, "$getField") && !doc_has(&argument, "input")) return is_overwritten(w, "");
+  const bson_t *argument = ITER_DOC(expression);
+  if (is_stage(expression, "$getField") && !doc_has(argument, "input")) return is_overwritten(w, "");
   if (BSON_ITER_HOLDS_UTF8(expression)) {
     const char *path = path_read_by(bson_iter_utf8(expression, NULL));
     return path && is_overwritten(w, path);
@@ -108,25 +107,23 @@ static bool disarms_its_filter(const struct statement *s) {
 
 static bool feeds_itself(const struct statement *s) {
   static const char *const operators[] = {"$inc", "$mul", "$push", "$pop", "$bit"};
-  bson_t update;
   if (s->update.value_type != BSON_TYPE_DOCUMENT && s->update.value_type != BSON_TYPE_ARRAY) return false;
-  doc_view(&update, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
-  if (s->filter->len + update.len > MAX_JUDGED_BYTES) return false;
-  if (s->update.value_type == BSON_TYPE_ARRAY) return pipeline_feeds_itself(&update);
+  const bson_t *update = VALUE_DOC(&s->update);
+  if (s->filter->len + update->len > MAX_JUDGED_BYTES) return false;
+  if (s->update.value_type == BSON_TYPE_ARRAY) return pipeline_feeds_itself(update);
   for (size_t i = 0; i < sizeof operators / sizeof *operators; i++)
-    if (doc_has(&update, operators[i])) return !disarms_its_filter(s);
+    if (doc_has(update, operators[i])) return !disarms_its_filter(s);
   return false;
 }
 
 // --- the dry run ---
 
 static bool would_modify(const bson_t *explained) {
-  bson_t inner;
   for (bson_iter_t it = doc_iter(explained); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "command") == 0) continue; // it has the application's own field names
     if (strcmp(bson_iter_key(&it), "nWouldModify") == 0 && iter_is_number(&it) && iter_i64(&it) > 0) return true;
-    iter_doc(&inner, &it);
-    if (would_modify(&inner)) return true;
+    const bson_t *inner = ITER_DOC(&it);
+    if (would_modify(inner)) return true;
   }
   return false;
 }

@@ -43,10 +43,9 @@ static const size_t total_counters[] = {offsetof(struct records, from_applicatio
 // --- export ---
 
 static void append_tally(const struct tally *t, const char *field, bson_t *out) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(out, field, &doc);
-  tally_append(t, &doc);
-  bson_append_document_end(out, &doc);
+  bson_t *doc = DOC_BEGIN(out, field);
+  tally_append(t, doc);
+  bson_append_document_end(out, doc);
 }
 
 static void append_counters(const void *record, const size_t *offsets, bson_t *out) {
@@ -163,11 +162,11 @@ struct import {
 
 static void import_each(struct import *x, const bson_t *from, const char *field,
                         void (*fn)(struct import *x, const bson_t *doc)) {
-  bson_t list, doc;
+  bson_t list;
   if (!doc_doc(from, field, &list)) return;
   for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    fn(x, &doc);
+    const bson_t *doc = ITER_DOC(&it);
+    fn(x, doc);
   }
 }
 

@@ -15,13 +15,12 @@ void retry_marks_export(const struct retry_marks *marks, const char *field, bson
   struct bson_array list = BSON_ARRAY_BEGIN(out, field);
   for (size_t i = 0; i < marks->n; i++) {
     const struct retry_mark *mark = &marks->list[i];
-    bson_t one;
-    bson_array_begin_doc(&list, &one);
-    BSON_APPEND_INT64(&one, "key", (int64_t)mark->key);
-    if (mark->site) BSON_APPEND_INT64(&one, "site", (int64_t)mark->site);
-    if (mark->position) doc_append_num(&one, "position", mark->position);
-    if (mark->event) doc_append_num(&one, "event", (int64_t)mark->event);
-    bson_array_end_doc(&list, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_INT64(one, "key", (int64_t)mark->key);
+    if (mark->site) BSON_APPEND_INT64(one, "site", (int64_t)mark->site);
+    if (mark->position) doc_append_num(one, "position", mark->position);
+    if (mark->event) doc_append_num(one, "event", (int64_t)mark->event);
+    bson_array_end_doc(&list, one);
   }
   bson_array_end(out, &list);
 }

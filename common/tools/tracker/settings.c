@@ -80,13 +80,12 @@ static bool wrong_type(const char *field, const char *expected, struct error *er
 }
 
 static bool check_rule(struct arena *a, const bson_iter_t *element, struct error *err) {
-  bson_t rule;
   bson_iter_t key;
   struct shard_key parsed;
-  iter_doc(&rule, element);
-  const char *pattern = doc_str(&rule, "pattern", NULL);
-  if (!BSON_ITER_HOLDS_DOCUMENT(element) || pattern == NULL || bson_count_keys(&rule) != 2 ||
-      !doc_get(&rule, "key", &key) ||
+  const bson_t *rule = ITER_DOC(element);
+  const char *pattern = doc_str(rule, "pattern", NULL);
+  if (!BSON_ITER_HOLDS_DOCUMENT(element) || pattern == NULL || bson_count_keys(rule) != 2 ||
+      !doc_get(rule, "key", &key) ||
       !(BSON_ITER_HOLDS_DOCUMENT(&key) || (BSON_ITER_HOLDS_BOOL(&key) && !bson_iter_bool(&key)))) {
     return error_set(err, ERR_BadValue, "shardKeys.%s must have the form {pattern: \"db.collection\", key: {...}}",
                      bson_iter_key(element));
@@ -97,7 +96,7 @@ static bool check_rule(struct arena *a, const bson_iter_t *element, struct error
                      "The pattern '%s' cannot match a namespace. Write it as db.collection, with * as a wildcard",
                      pattern);
   }
-  return BSON_ITER_HOLDS_BOOL(&key) || shard_key_parse(a, part_at(a, &rule, "key"), &parsed, err) ||
+  return BSON_ITER_HOLDS_BOOL(&key) || shard_key_parse(a, part_at(a, rule, "key"), &parsed, err) ||
          error_prefix(err, "The key for the pattern '%s' is not valid", pattern);
 }
 
@@ -154,15 +153,14 @@ static const struct setting {
 
 static bool check_setting(struct arena *a, const struct setting *s, bson_iter_t *given, struct error *err) {
   int64_t number;
-  bson_t elements;
   if (s->type == BSON_TYPE_BOOL) return BSON_ITER_HOLDS_BOOL(given) || wrong_type(s->name, "a boolean", err);
   if (s->type == BSON_TYPE_UTF8) return BSON_ITER_HOLDS_UTF8(given) || wrong_type(s->name, "a string", err);
   if (s->type == BSON_TYPE_INT64)
     return value_is_integral(bson_iter_value(given), &number) || wrong_type(s->name, "an integer", err);
   if (!BSON_ITER_HOLDS_ARRAY(given)) return wrong_type(s->name, "an array", err);
-  iter_doc(&elements, given);
-  if (bson_count_keys(&elements) > MAX_RULES) return wrong_type(s->name, "an array of at most 10,000 elements", err);
-  for (bson_iter_t it = doc_iter(&elements); bson_iter_next(&it);) {
+  const bson_t *elements = ITER_DOC(given);
+  if (bson_count_keys(elements) > MAX_RULES) return wrong_type(s->name, "an array of at most 10,000 elements", err);
+  for (bson_iter_t it = doc_iter(elements); bson_iter_next(&it);) {
     if (!s->check_element(a, &it, err)) return false;
   }
   return true;

@@ -289,16 +289,15 @@ static void export_reader(const struct reader *reader, struct bson_array *list) 
 
 void stale_reads_export(struct records *all, bson_t *out) {
   const struct access_log *log = all->accesses;
-  bson_t doc;
   if (log == NULL) return;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "accesses", &doc);
-  clients_export(log->clients, &doc);
-  packed_append(&doc, "runs", log->runs, log->n_runs * sizeof *log->runs);
-  BSON_APPEND_INT64(&doc, "full", log->full_us);
-  struct bson_array readers = BSON_ARRAY_BEGIN(&doc, "readers");
+  bson_t *doc = DOC_BEGIN(out, "accesses");
+  clients_export(log->clients, doc);
+  packed_append(doc, "runs", log->runs, log->n_runs * sizeof *log->runs);
+  BSON_APPEND_INT64(doc, "full", log->full_us);
+  struct bson_array readers = BSON_ARRAY_BEGIN(doc, "readers");
   for (size_t i = 0; i < log->n_readers; i++) export_reader(&log->readers[i], &readers);
-  bson_array_end(&doc, &readers);
-  bson_append_document_end(out, &doc);
+  bson_array_end(doc, &readers);
+  bson_append_document_end(out, doc);
 }
 
 static void import_reader(struct records *all, const bson_t *doc) {
@@ -315,7 +314,7 @@ static void import_reader(struct records *all, const bson_t *doc) {
 }
 
 void stale_reads_import(struct records *all, const bson_t *exported) {
-  bson_t doc, readers, reader;
+  bson_t doc, readers;
   size_t n;
   if (!doc_doc(exported, "accesses", &doc) || !doc_doc(&doc, "readers", &readers)) return;
   struct access_log *log = log_of(all);
@@ -327,8 +326,8 @@ void stale_reads_import(struct records *all, const bson_t *exported) {
     log->runs[log->n_runs++] = runs[i];
   }
   for (bson_iter_t it = doc_iter(&readers); bson_iter_next(&it);) {
-    iter_doc(&reader, &it);
-    import_reader(all, &reader);
+    const bson_t *reader = ITER_DOC(&it);
+    import_reader(all, reader);
   }
 }
 

@@ -74,13 +74,12 @@ bool stream_faults_interrupt(struct injector *in, const struct request *r, struc
 static uint64_t pipeline_hash(const struct request *r, const char *ns) {
   struct buf shape __attribute__((cleanup(buf_cleanup))) = {0};
   bson_iter_t stage;
-  bson_t filter;
   buf_printf(&shape, "%s", ns);
   for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "pipeline"));
        bson_iter_next(&it) && first_field(&it, &stage);) {
     buf_printf(&shape, "%s", bson_iter_key(&stage));
-    iter_doc(&filter, &stage);
-    if (!strcmp(bson_iter_key(&stage), "$match")) shape_append(&shape, &filter, false);
+    const bson_t *filter = ITER_DOC(&stage);
+    if (!strcmp(bson_iter_key(&stage), "$match")) shape_append(&shape, filter, false);
   }
   return hash_bytes(0, shape.data, shape.len);
 }

@@ -136,29 +136,27 @@ static bool open_array(const bson_t *doc, const char *field, bson_iter_t *it) {
 static struct call_stack read_stack(const bson_t *doc) {
   struct call_stack stack = {.library = doc_str(doc, "library", NULL), .count = doc_i64(doc, "count", 0)};
   bson_iter_t it;
-  bson_t frame;
   if (!open_array(doc, "frames", &it)) return stack;
   for (size_t i = 0; i <= MAX_CALLERS && bson_iter_next(&it); i++) {
-    iter_doc(&frame, &it);
-    stack.frames[i] = (struct position){doc_str(&frame, "file", ""), (int32_t)doc_i64(&frame, "line", 0)};
+    const bson_t *frame = ITER_DOC(&it);
+    stack.frames[i] = (struct position){doc_str(frame, "file", ""), (int32_t)doc_i64(frame, "line", 0)};
   }
   return stack;
 }
 
 void tally_import(struct arena *a, struct tally *t, const bson_t *doc) {
   bson_iter_t it, function;
-  bson_t one;
   bool has_function = open_array(doc, "functions", &function);
   t->count += doc_i64(doc, "count", 0);
   for (bool any = open_array(doc, "sites", &it); any && bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    struct site site = {doc_str(&one, "file", ""), (int32_t)doc_i64(&one, "line", 0), doc_i64(&one, "count", 0), 0};
+    const bson_t *one = ITER_DOC(&it);
+    struct site site = {doc_str(one, "file", ""), (int32_t)doc_i64(one, "line", 0), doc_i64(one, "count", 0), 0};
     has_function = has_function && bson_iter_next(&function) && BSON_ITER_HOLDS_UTF8(&function);
     if (has_function) site.function_hash = (uint32_t)strtoul(bson_iter_utf8(&function, NULL), NULL, 16);
     add_site(a, t, &site);
   }
   for (bool any = open_array(doc, "stacks", &it); any && bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    add_stack(a, t, read_stack(&one));
+    const bson_t *one = ITER_DOC(&it);
+    add_stack(a, t, read_stack(one));
   }
 }

@@ -90,14 +90,13 @@ static void take_document(void *ctx, struct dump_collection *c, const uint8_t *d
     if (m->spooled) spool_add(x->plan->spool, m->spooled, data, len);
     return;
   }
-  bson_t entry;
-  doc_view(&entry, data, len);
+  const bson_t *entry = DOC_VIEW(data, len);
   if (is_catalog(c)) {
-    current_keys_add(x->plan, &entry);
+    current_keys_add(x->plan, entry);
     return;
   }
   if (!m->profile) m->profile = query_sources_add(&x->sources, m->name.ns);
-  entries_add(&m->profile->entries, &entry);
+  entries_add(&m->profile->entries, entry);
 }
 
 static void end_collection(void *ctx, struct dump_collection *c) {

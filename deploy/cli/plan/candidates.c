@@ -164,10 +164,9 @@ static void propose_from_index(struct study *s, const bson_t *spec) {
 }
 
 static void propose_from_indexes(struct study *s, bool unique) {
-  bson_t spec;
   for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (doc_bool(&spec, "unique", false) == unique) propose_from_index(s, &spec);
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_bool(spec, "unique", false) == unique) propose_from_index(s, spec);
   }
 }
 
@@ -263,13 +262,13 @@ static void add_document(struct study *s, const uint8_t *doc, size_t len, size_t
 
 // MongoDB places a whole bucket by its meta field and its earliest time. Returns false if the document is no bucket.
 static bool add_bucket(struct study *s, const uint8_t *doc, size_t len) {
-  bson_t bucket, control, minimum, measurement;
+  bson_t control, minimum, measurement;
   bson_iter_t it;
-  doc_view(&bucket, doc, len);
-  if (!doc_doc(&bucket, "control", &control) || !doc_doc(&control, "min", &minimum)) return false;
+  const bson_t *bucket = DOC_VIEW(doc, len);
+  if (!doc_doc(bucket, "control", &control) || !doc_doc(&control, "min", &minimum)) return false;
   bson_init(&measurement);
   if (doc_get(&minimum, s->series.time_field, &it)) doc_append_iter(&measurement, NULL, &it);
-  if (s->series.meta_field && doc_get(&bucket, "meta", &it)) doc_append_iter(&measurement, s->series.meta_field, &it);
+  if (s->series.meta_field && doc_get(bucket, "meta", &it)) doc_append_iter(&measurement, s->series.meta_field, &it);
   add_document(s, bson_get_data(&measurement), measurement.len, len);
   bson_destroy(&measurement);
   return true;

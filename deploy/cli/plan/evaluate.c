@@ -218,13 +218,12 @@ static void evaluate(struct study *s, const struct proposal *p, struct candidate
 // Returns the field that can split the large values of a first field, or NULL. A unique index that is extended by the
 // key keeps a meaning only if the suffix comes from that index.
 static const char *suffix_for(const struct study *s, const struct proposal *p) {
-  bson_t spec;
   if (!s->n_documents) return NULL;
   if (s->series.time_field) return s->series.time_field;
   for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (!doc_bool(&spec, "unique", false)) continue;
-    for (bson_iter_t field = doc_iter(part_at(s->arena, &spec, "key")); bson_iter_next(&field);) {
+    const bson_t *spec = ITER_DOC(&it);
+    if (!doc_bool(spec, "unique", false)) continue;
+    for (bson_iter_t field = doc_iter(part_at(s->arena, spec, "key")); bson_iter_next(&field);) {
       if (strcmp(bson_iter_key(&field), p->key.paths[0]) != 0) return bson_iter_key(&field);
     }
   }

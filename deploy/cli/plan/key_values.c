@@ -150,11 +150,10 @@ static void project_periods(struct key_values *values) {
 }
 
 static bool is_unique(const struct study *s, const struct proposal *p) {
-  bson_t spec;
   if (p->field_set >> ID_FIELD & 1) return s->sample.present[ID_FIELD] == s->sample.documents;
   for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (key_is_unique_by_index(&p->key, &spec)) return true;
+    const bson_t *spec = ITER_DOC(&it);
+    if (key_is_unique_by_index(&p->key, spec)) return true;
   }
   return false;
 }

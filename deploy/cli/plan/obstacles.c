@@ -20,10 +20,9 @@ static const char *find_arrays(const struct study *s, const struct proposal *p) 
 
 // An index that starts with a field that is unique already would enforce nothing.
 static bool has_unique_field(const struct study *s, const struct proposal *p) {
-  bson_t spec;
   for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (key_is_unique_by_index(&p->key, &spec) && key_allows_index(&p->key, &spec)) return true;
+    const bson_t *spec = ITER_DOC(&it);
+    if (key_is_unique_by_index(&p->key, spec) && key_allows_index(&p->key, spec)) return true;
   }
   return p->field_set >> ID_FIELD & 1;
 }
@@ -58,16 +57,15 @@ static bool needs_simple_id_index(const struct study *s, const struct proposal *
 void find_obstacles(const struct study *s, const struct proposal *p, struct candidate *c) {
   struct arena *a = s->arena;
   const char **conflict = &c->problems[PROBLEM_UNIQUE_INDEX];
-  bson_t spec;
   c->problems[PROBLEM_ARRAY_KEY] = find_arrays(s, p);
   for (bson_iter_t it = doc_iter(s->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (key_allows_index(&p->key, &spec)) continue;
-    const bson_t *pattern = part_at(a, &spec, "key");
+    const bson_t *spec = ITER_DOC(&it);
+    if (key_allows_index(&p->key, spec)) continue;
+    const bson_t *pattern = part_at(a, spec, "key");
     add_sentence(a, conflict, "The unique index %s %s%s.", pattern_text(a, pattern),
                  shard_key_allows_unique(&p->key, pattern) ? "has a collation" : "does not start with the key's fields",
                  *conflict ? "" : ", so MongoDB rejects the key");
-    add_sentence(a, &c->change, "%s", change_of_index(s, p, &spec));
+    add_sentence(a, &c->change, "%s", change_of_index(s, p, spec));
   }
   if (needs_simple_id_index(s, p) && is_collated(s->options, NULL)) {
     add_sentence(a, conflict, "The index on _id has the collection's collation, so MongoDB rejects the key.");

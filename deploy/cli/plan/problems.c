@@ -155,9 +155,8 @@ static void judge_queried_values(struct judgement *j) {
   int64_t distinct = 0, samples = 0, times = 0, booleans = 0;
   for (size_t i = 0; i < q->n_shapes; i++) {
     for (size_t k = 0; k < q->shapes[i]->n_examples; k++) {
-      bson_t filter;
-      doc_view(&filter, q->shapes[i]->examples[k], row_length(q->shapes[i]->examples[k]));
-      if (!filter_equality(&filter, key->paths[0], &v)) continue;
+      const bson_t *filter = DOC_VIEW(q->shapes[i]->examples[k], row_length(q->shapes[i]->examples[k]));
+      if (!filter_equality(filter, key->paths[0], &v)) continue;
       samples++;
       times += v.value_type == BSON_TYPE_DATE_TIME || (v.value_type == BSON_TYPE_OID && !strcmp(key->paths[0], "_id"));
       booleans += v.value_type == BSON_TYPE_BOOL;

@@ -74,15 +74,14 @@ static void explain_choice(struct arena *a, const char **text, const struct coll
 }
 
 static void explain_rejection(struct arena *a, const char **text, const struct collection_plan *c) {
-  bson_t spec;
   add_sentence(a, text,
                "MongoDB rejects every candidate. A shard key must be a prefix of each unique index and must "
                "contain no array.");
   for (bson_iter_t it = doc_iter(c->indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (doc_bool(&spec, "unique", false))
-      add_sentence(a, text, "The index %s is unique%s.", pattern_text(a, part_at(a, &spec, "key")),
-                   is_collated(&spec, NULL) ? " and has a collation" : "");
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_bool(spec, "unique", false))
+      add_sentence(a, text, "The index %s is unique%s.", pattern_text(a, part_at(a, spec, "key")),
+                   is_collated(spec, NULL) ? " and has a collation" : "");
   }
 }
 

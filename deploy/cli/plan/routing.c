@@ -55,10 +55,9 @@ static void send_to(const struct routing *r, struct traffic *t, size_t layout, s
 static bool find_targets(const struct routing *r, const uint8_t *example, bool is_collated,
                          shard_set out[MAX_LAYOUTS]) {
   struct error ignored;
-  bson_t filter;
   arena_reset(r->scratch);
-  doc_view(&filter, example, row_length(example));
-  const struct match *m = match_parse_for_targeting(r->scratch, &filter, &(struct match_options){0}, &ignored);
+  const bson_t *filter = DOC_VIEW(example, row_length(example));
+  const struct match *m = match_parse_for_targeting(r->scratch, filter, &(struct match_options){0}, &ignored);
   for (size_t i = 0; i < r->n_layouts; i++) {
     struct targets to;
     if (!m || !target_filter(r->scratch, r->placed[i].chunks, m, !is_collated, &to, &ignored)) return false;

@@ -31,13 +31,12 @@ static bool needs_map(const bson_t *doc) {
 
 // The commands contain only documents, arrays, strings, booleans and integers.
 static void add_value(struct buf *out, const bson_iter_t *it) {
-  bson_t inner;
-  iter_doc(&inner, it);
+  const bson_t *inner = ITER_DOC(it);
   if (BSON_ITER_HOLDS_DOCUMENT(it)) {
-    add_document(out, &inner);
+    add_document(out, inner);
   } else if (BSON_ITER_HOLDS_ARRAY(it)) {
     buf_printf(out, "[");
-    bson_iter_t element = doc_iter(&inner);
+    bson_iter_t element = doc_iter(inner);
     for (const char *comma = ""; bson_iter_next(&element); comma = ", ") {
       buf_printf(out, "%s", comma);
       add_value(out, &element);

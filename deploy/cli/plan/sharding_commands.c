@@ -71,13 +71,12 @@ struct existing_indexes {
 
 static struct existing_indexes find_indexes(struct arena *a, const struct collection_plan *c, const bson_t *key) {
   struct existing_indexes found = {0};
-  bson_t index;
   for (bson_iter_t it = doc_iter(c->indexes); bson_iter_next(&it);) {
-    iter_doc(&index, &it);
-    if (!can_support(a, &index, key)) continue;
-    const char *name = doc_str(&index, "name", "");
-    bool is_exact = bson_count_keys(part_at(a, &index, "key")) == bson_count_keys(key);
-    bool is_hidden = doc_bool(&index, "hidden", false);
+    const bson_t *index = ITER_DOC(&it);
+    if (!can_support(a, index, key)) continue;
+    const char *name = doc_str(index, "name", "");
+    bool is_exact = bson_count_keys(part_at(a, index, "key")) == bson_count_keys(key);
+    bool is_hidden = doc_bool(index, "hidden", false);
     if (is_exact && !is_hidden) found.exact = name;
     if (is_exact && is_hidden) found.hidden = name;
     if (!is_exact && !is_hidden) found.longer = name;
@@ -93,10 +92,9 @@ bool has_supporting_index(const struct collection_plan *c, const bson_t *key) {
 }
 
 static bool has_index_named(const struct collection_plan *c, const char *name) {
-  bson_t index;
   for (bson_iter_t it = doc_iter(c->indexes); bson_iter_next(&it);) {
-    iter_doc(&index, &it);
-    if (!strcmp(doc_str(&index, "name", ""), name)) return true;
+    const bson_t *index = ITER_DOC(&it);
+    if (!strcmp(doc_str(index, "name", ""), name)) return true;
   }
   return false;
 }

@@ -66,15 +66,14 @@ void json_add_report(struct arena *a, struct buf *out, const bson_t *doc) {
 }
 
 static void append_findings(const struct report *r, bson_t *doc) {
-  bson_t one;
   struct bson_array findings = BSON_ARRAY_BEGIN(doc, "findings");
   for (size_t i = 0; i < r->n_findings; i++) {
-    bson_array_begin_doc(&findings, &one);
-    (void)bson_concat(&one, r->findings[i].source);
-    BSON_APPEND_UTF8(&one, "group", r->findings[i].group);
-    BSON_APPEND_BOOL(&one, "inBaseline", r->findings[i].known);
-    BSON_APPEND_BOOL(&one, "fails", r->findings[i].fails);
-    bson_array_end_doc(&findings, &one);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(&findings);
+    (void)bson_concat(one, r->findings[i].source);
+    BSON_APPEND_UTF8(one, "group", r->findings[i].group);
+    BSON_APPEND_BOOL(one, "inBaseline", r->findings[i].known);
+    BSON_APPEND_BOOL(one, "fails", r->findings[i].fails);
+    bson_array_end_doc(&findings, one);
   }
   bson_array_end(doc, &findings);
 }

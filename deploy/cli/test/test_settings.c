@@ -194,16 +194,15 @@ static void append_list(bson_t *command, const char *name, const char *const *wo
 }
 
 static void append_rules(bson_t *command, const struct shard_rules *rules) {
-  bson_t rule;
   struct bson_array array = BSON_ARRAY_BEGIN(command, "shardKeys");
   for (size_t i = 0; i < rules->n; i++) {
-    bson_array_begin_doc(&array, &rule);
-    BSON_APPEND_UTF8(&rule, "pattern", rules->all[i].pattern);
+    bson_t *rule = BSON_ARRAY_BEGIN_DOC(&array);
+    BSON_APPEND_UTF8(rule, "pattern", rules->all[i].pattern);
     if (rules->all[i].key)
-      BSON_APPEND_DOCUMENT(&rule, "key", rules->all[i].key);
+      BSON_APPEND_DOCUMENT(rule, "key", rules->all[i].key);
     else
-      BSON_APPEND_BOOL(&rule, "key", false);
-    bson_array_end_doc(&array, &rule);
+      BSON_APPEND_BOOL(rule, "key", false);
+    bson_array_end_doc(&array, rule);
   }
   bson_array_end(command, &array);
 }

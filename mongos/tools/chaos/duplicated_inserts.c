@@ -41,12 +41,11 @@ static bool upsert_misses_its_document(const struct statement *s, const struct r
   struct match_options options = {.no_expr = true};
   struct error ignored;
   const bson_t *first, *second;
-  bson_t change;
   bool in_or;
-  doc_view(&change, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
+  const bson_t *change = VALUE_DOC(&s->update);
   const struct match *filter = match_parse_without_where(a, s->filter, &options, &ignored);
   if (!filter || match_near(filter) || match_text(filter, &in_or)) return false;
-  const struct update *update = update_parse(a, &change, false, NULL, &options, &ignored);
+  const struct update *update = update_parse(a, change, false, NULL, &options, &ignored);
   if (!update || !update_upsert_document(update, a, filter, clock_wall_ms(), &first, &ignored)) return false;
   if (match_doc(filter, first) || !match_ok(filter, &ignored)) return false;
   return update_upsert_document(update, a, filter, clock_wall_ms(), &second, &ignored) && !have_same_id(first, second);

@@ -109,15 +109,14 @@ struct cleanup {
 static bool clean_shard(struct operation *op, struct cleanup *c, const char *shard, struct error *err) {
   struct member_list members = {0};
   bson_iter_t it;
-  bson_t task;
   struct replica_set *set = shard_registry_get(op, c->rt->shards, shard, err);
   if (!set || !find_tasks(op, set, c->filter, &it, err)) return err->code == ERR_ShardNotFound;
   while (bson_iter_next(&it)) {
     if (!members.n && !members_of(op->arena, set, &members, err)) return false;
-    iter_doc(&task, &it);
-    if (!is_in_use(op, c->rt, &members, doc_str(&task, "nss", ""), &task) && delete_now(op, set, &task))
+    const bson_t *task = ITER_DOC(&it);
+    if (!is_in_use(op, c->rt, &members, doc_str(task, "nss", ""), task) && delete_now(op, set, task))
       c->deleted = true;
-    else if (c->purges && !empty_collection(op, set, &task, err))
+    else if (c->purges && !empty_collection(op, set, task, err))
       return false;
   }
   return true;

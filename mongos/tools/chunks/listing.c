@@ -111,13 +111,11 @@ static bool select_point(struct listing *l, const struct shard_key *key, struct 
         !(bson_iter_init(&it, find) && bson_iter_find_descendant(&it, key->paths[i], &field)))
       return error_set(err, ERR_BadValue, "--find needs the field %s, because the shard key of %s is %s.",
                        key->paths[i], l->request->ns, doc_text(l->arena, key->pattern));
-    bson_t equality;
-    BSON_APPEND_DOCUMENT_BEGIN(nested, key->paths[i], &equality);
-    doc_append_iter(&equality, "$eq", &field);
-    bson_append_document_end(nested, &equality);
-    bson_t value;
-    iter_doc(&value, &field);
-    if (bson_iter_init(&it, &value) && bson_iter_next(&it) && *bson_iter_key(&it) == '$')
+    bson_t *equality = DOC_BEGIN(nested, key->paths[i]);
+    doc_append_iter(equality, "$eq", &field);
+    bson_append_document_end(nested, equality);
+    const bson_t *value = ITER_DOC(&field);
+    if (bson_iter_init(&it, value) && bson_iter_next(&it) && *bson_iter_key(&it) == '$')
       return error_set(err, ERR_BadValue, "--find needs a value for %s, and not a condition.", key->paths[i]);
   }
   const struct match *m = match_parse(l->arena, nested, &(struct match_options){0}, err);
@@ -222,15 +220,15 @@ static void append_chunks(const struct listing *l, bson_t *out) {
   struct bson_array rows = BSON_ARRAY_BEGIN(out, "chunks");
   for (const struct row *row = l->rows; row < l->rows + l->n_rows; row++) {
     struct shard_part *part = find_shard(l, row->chunk.shard);
-    bson_t doc, range;
-    bson_array_begin_doc(&rows, &doc);
-    BCON_APPEND(&doc, "min", BCON_DOCUMENT(row->min), "max", BCON_DOCUMENT(row->max));
+    bson_t range;
+    bson_t *doc = BSON_ARRAY_BEGIN_DOC(&rows);
+    BCON_APPEND(doc, "min", BCON_DOCUMENT(row->min), "max", BCON_DOCUMENT(row->max));
     if (l->routing->tracked)
-      BSON_APPEND_UTF8(&doc, "version", arena_printf(l->arena, "%u|%u", row->chunk.major, row->chunk.minor));
-    BSON_APPEND_UTF8(&doc, "shard", row->chunk.shard);
-    if (row->chunk.jumbo) BSON_APPEND_BOOL(&doc, "jumbo", true);
-    if (part && part->reply) append_files(array_next_doc(&part->ranges, &range) ? &range : arena_bson(l->arena), &doc);
-    bson_array_end_doc(&rows, &doc);
+      BSON_APPEND_UTF8(doc, "version", arena_printf(l->arena, "%u|%u", row->chunk.major, row->chunk.minor));
+    BSON_APPEND_UTF8(doc, "shard", row->chunk.shard);
+    if (row->chunk.jumbo) BSON_APPEND_BOOL(doc, "jumbo", true);
+    if (part && part->reply) append_files(array_next_doc(&part->ranges, &range) ? &range : arena_bson(l->arena), doc);
+    bson_array_end_doc(&rows, doc);
   }
   bson_array_end(out, &rows);
 }
@@ -238,7 +236,7 @@ static void append_chunks(const struct listing *l, bson_t *out) {
 // During a migration, both shards have a task for the range. The task of the range's owner stands for no second copy.
 static void append_copies(const struct listing *l, const char *field, bool incoming, bson_t *out) {
   struct bson_array rows = BSON_ARRAY_BEGIN(out, field);
-  bson_t task, min, max, doc;
+  bson_t task, min, max;
   for (const struct shard_part *part = l->shards; part < l->shards + l->cluster->n_shards; part++) {
     if (!part->reply || !l->routing->tracked) continue;
     for (struct array_reader r = array_at(part->reply, "tasks"); array_next_doc(&r, &task);) {
@@ -246,10 +244,10 @@ static void append_copies(const struct listing *l, const char *field, bool incom
           !doc_doc(&task, "max", &max) ||
           chunk_map_owned_by(l->routing->chunks, bound_point(l->arena, &min), part->name))
         continue;
-      bson_array_begin_doc(&rows, &doc);
-      BCON_APPEND(&doc, "min", BCON_DOCUMENT(&min), "max", BCON_DOCUMENT(&max), "shard", BCON_UTF8(part->name));
-      append_files(&task, &doc);
-      bson_array_end_doc(&rows, &doc);
+      bson_t *doc = BSON_ARRAY_BEGIN_DOC(&rows);
+      BCON_APPEND(doc, "min", BCON_DOCUMENT(&min), "max", BCON_DOCUMENT(&max), "shard", BCON_UTF8(part->name));
+      append_files(&task, doc);
+      bson_array_end_doc(&rows, doc);
     }
   }
   bson_array_end(out, &rows);

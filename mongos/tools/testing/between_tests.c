@@ -55,11 +55,10 @@ static bool list_collections(struct operation *op, struct reset *x, const char *
                           "$ne", "view", "}", "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   const bson_t *reply = own_command(op, x->rt, db, body, err);
   struct names *all = &x->namespaces;
-  bson_t entry;
   if (reply == NULL) return false;
   for (bson_iter_t it = doc_iter(part_at(op->arena, reply, "cursor.firstBatch")); bson_iter_next(&it);) {
-    iter_doc(&entry, &it);
-    const char *name = doc_str(&entry, "name", "");
+    const bson_t *entry = ITER_DOC(&it);
+    const char *name = doc_str(entry, "name", "");
     if (strncmp(name, "system.", strlen("system.")) == 0) continue;
     all->list = arena_grow(x->arena, all->list, all->n, &all->capacity, sizeof *all->list);
     all->list[all->n++] = arena_printf(x->arena, "%s.%s", db, name);

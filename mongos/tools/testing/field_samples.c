@@ -76,9 +76,8 @@ static void sample_fields(struct sampling *x, const bson_t *doc, int depth) {
     struct field_record *f = records_field(x->all, x->c, buf_str(&x->path));
     if (f == NULL) continue;
     sample_value(x, f, bson_iter_value(&it));
-    bson_t nested;
-    iter_doc(&nested, &it);
-    if (BSON_ITER_HOLDS_DOCUMENT(&it) && depth < MAX_DEPTH) sample_fields(x, &nested, depth + 1);
+    const bson_t *nested = ITER_DOC(&it);
+    if (BSON_ITER_HOLDS_DOCUMENT(&it) && depth < MAX_DEPTH) sample_fields(x, nested, depth + 1);
   }
 }
 
@@ -97,12 +96,12 @@ void sample_document(struct records *all, struct collection_record *c, const bso
 
 void sample_update(struct records *all, struct collection_record *c, const struct statement *s, const bson_t *shape) {
   bool multi = s->method == METHOD_UPDATE_MANY, sparse = !multi && ++c->updates > ALWAYS_SAMPLED;
-  bson_t update, fields;
+  bson_t fields;
   bson_iter_t it;
   if (s->update.value_type != BSON_TYPE_DOCUMENT || (sparse && c->updates % SAMPLE_INTERVAL != 0)) return;
-  doc_view(&update, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
+  const bson_t *update = VALUE_DOC(&s->update);
   size_t n = 0;
-  for (bson_iter_t each = doc_iter(&update); bson_iter_next(&each) && bson_iter_key(&each)[0] == '$';) {
+  for (bson_iter_t each = doc_iter(update); bson_iter_next(&each) && bson_iter_key(&each)[0] == '$';) {
     const char *name = bson_iter_key(&each);
     bool makes_array = strcmp(name, "$push") == 0 || strcmp(name, "$addToSet") == 0, certain;
     iter_doc(&fields, &each);

@@ -14,13 +14,12 @@ static bool has_text(const bson_t *shape, const char *text) {
 }
 
 static bool mentions(const bson_t *shape, const char *path) {
-  bson_t nested;
   for (bson_iter_t it = doc_iter(shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    iter_doc(&nested, &it);
+    const bson_t *nested = ITER_DOC(&it);
     bool is_branch = name[0] == '$' || name[strspn(name, "0123456789")] == '\0';
-    if (strcmp(name, "$expr") == 0 ? has_text(&nested, path)
-        : is_branch                ? mentions(&nested, path)
+    if (strcmp(name, "$expr") == 0 ? has_text(nested, path)
+        : is_branch                ? mentions(nested, path)
                                    : path_starts_with(path, name))
       return true;
   }

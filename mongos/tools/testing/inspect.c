@@ -30,10 +30,9 @@ const bson_t *collection_indexes(struct operation *op, struct router *rt, const 
 }
 
 const bson_t *index_named(struct arena *a, const bson_t *indexes, const char *name) {
-  bson_t spec;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (strcmp(doc_str(&spec, "name", ""), name) == 0) return doc_copy(a, &spec);
+    const bson_t *spec = ITER_DOC(&it);
+    if (strcmp(doc_str(spec, "name", ""), name) == 0) return doc_copy(a, spec);
   }
   return arena_bson(a);
 }
@@ -62,12 +61,12 @@ static void add_unique_spec(struct records *all, struct collection_record *c, co
 void note_unique_indexes(struct records *all, const char *ns, const bson_t *indexes) {
   struct collection_record *c = records_collection(all, ns);
   bson_iter_t it;
-  bson_t spec, key;
+  bson_t key;
   for (bson_iter_init(&it, indexes); c != NULL && bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (!doc_bool(&spec, "unique", false) || !doc_doc(&spec, "key", &key)) continue;
+    const bson_t *spec = ITER_DOC(&it);
+    if (!doc_bool(spec, "unique", false) || !doc_doc(spec, "key", &key)) continue;
     records_add_unique(all, c, &key);
-    add_unique_spec(all, c, &spec);
+    add_unique_spec(all, c, spec);
   }
 }
 
@@ -90,9 +89,8 @@ static bool requires_field(const bson_t *filter, const char *path) {
 static bool implies_condition(const bson_t *filter, bson_iter_t *condition) {
   const char *path = bson_iter_key(condition);
   bson_value_t v;
-  bson_t operators;
-  iter_doc(&operators, condition);
-  if (bson_count_keys(&operators) == 1 && doc_bool(&operators, "$exists", false)) return requires_field(filter, path);
+  const bson_t *operators = ITER_DOC(condition);
+  if (bson_count_keys(operators) == 1 && doc_bool(operators, "$exists", false)) return requires_field(filter, path);
   if (doc_value(filter, path, &v) && value_compare(&v, bson_iter_value(condition)) == 0) return true;
   return filter_equality(filter, path, &v) && value_compare(&v, bson_iter_value(condition)) == 0;
 }
@@ -137,10 +135,9 @@ int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char 
 
 enum reach statement_reach(const struct statement *s, const struct placement *p) {
   struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_t shape;
   shape_append(&bytes, statement_target_filter(s), is_collated(s->options, p->routing->collection.default_collation));
-  doc_view(&shape, bytes.data, bytes.len);
-  return shape_reach(&shape, placement_key(p));
+  const bson_t *shape = DOC_VIEW(bytes.data, bytes.len);
+  return shape_reach(shape, placement_key(p));
 }
 
 bool key_is_only_id(const struct shard_key *key) {

@@ -39,10 +39,10 @@ static bool is_plain(struct arena *a, const bson_t *spec, const bson_t *key) {
 }
 
 static bool has_index(struct arena *a, const bson_t *indexes, const bson_t *key, bool plain) {
-  bson_t spec, fields;
+  bson_t fields;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (doc_doc(&spec, "key", &fields) && shard_key_equal_patterns(&fields, key) && is_plain(a, &spec, key) == plain)
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_doc(spec, "key", &fields) && shard_key_equal_patterns(&fields, key) && is_plain(a, spec, key) == plain)
       return true;
   }
   return false;

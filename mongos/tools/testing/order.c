@@ -106,14 +106,13 @@ static bool read_pipeline(struct query *q) {
   static const char neutral[] = " $match $project $addFields $set $unset $group $lookup $replaceRoot $replaceWith ";
   struct arena *a = q->r->op->arena;
   bson_iter_t stage;
-  bson_t spec;
   for (bson_iter_t it = doc_iter(part_at(a, q->body, "pipeline")); bson_iter_next(&it);) {
     if (!first_field(&it, &stage)) return false;
     const char *name = bson_iter_key(&stage);
-    iter_doc(&spec, &stage);
+    const bson_t *spec = ITER_DOC(&stage);
     q->grouped |= strcmp(name, "$group") == 0;
     if (strcmp(name, "$sort") == 0 && q->sort == NULL)
-      q->sort = doc_copy(a, &spec);
+      q->sort = doc_copy(a, spec);
     else if (strcmp(name, "$skip") == 0 && iter_is_number(&stage))
       q->skip = iter_i64(&stage);
     else if (strcmp(name, "$limit") == 0 && iter_is_number(&stage))
@@ -161,11 +160,10 @@ static const bson_t *extended_pipeline(const struct query *q, bool wraps_id) {
   struct arena *a = q->r->op->arena;
   struct bson_array out = {.bson = arena_bson(a)};
   bson_iter_t name;
-  bson_t stage;
   for (bson_iter_t it = doc_iter(part_at(a, q->r->body, "pipeline")); bson_iter_next(&it);) {
-    iter_doc(&stage, &it);
-    if (!first_field(&it, &name) || strcmp(bson_iter_key(&name), "$sort") != 0 || bson_count_keys(&stage) != 1) {
-      bson_array_add(&out, &stage);
+    const bson_t *stage = ITER_DOC(&it);
+    if (!first_field(&it, &name) || strcmp(bson_iter_key(&name), "$sort") != 0 || bson_count_keys(stage) != 1) {
+      bson_array_add(&out, stage);
       continue;
     }
     if (wraps_id) add_stage(&out, BCON_NEW("$set", "{", WRAPPED_ID, "{", "id", "$_id", "}", "}"));
@@ -208,15 +206,14 @@ void order_admit(struct request *r) {
 
 // Documents that sort by an array or by metadata are never taken for a tie.
 static bool are_tied(const bson_t *sort, const bson_value_t *a, const bson_value_t *b) {
-  bson_t first, second;
   if (sort == NULL) return true;
-  doc_view(&first, a->value.v_doc.data, a->value.v_doc.data_len);
-  doc_view(&second, b->value.v_doc.data, b->value.v_doc.data_len);
+  const bson_t *first = VALUE_DOC(a);
+  const bson_t *second = VALUE_DOC(b);
   for (bson_iter_t it = doc_iter(sort); bson_iter_next(&it);) {
     bson_value_t x, y;
     bool x_array = false, y_array = false;
-    if (!path_get_single(&first, bson_iter_key(&it), &x, &x_array)) x = value_null();
-    if (!path_get_single(&second, bson_iter_key(&it), &y, &y_array)) y = value_null();
+    if (!path_get_single(first, bson_iter_key(&it), &x, &x_array)) x = value_null();
+    if (!path_get_single(second, bson_iter_key(&it), &y, &y_array)) y = value_null();
     if (!iter_is_number(&it) || x_array || y_array || value_compare(&x, &y) != 0) return false;
   }
   return true;
@@ -237,9 +234,8 @@ static const bson_t *shuffled(const struct query *q, const bson_t *batch, size_t
   }
   struct bson_array out = {.bson = arena_bson(a)};
   for (size_t i = 0; i < n; i++) {
-    bson_t doc;
-    doc_view(&doc, docs[i].value.v_doc.data, docs[i].value.v_doc.data_len);
-    bson_array_add(&out, &doc);
+    const bson_t *doc = VALUE_DOC(&docs[i]);
+    bson_array_add(&out, doc);
   }
   return out.bson;
 }

@@ -227,11 +227,10 @@ static void note_new_indexes(const struct request *r) {
   struct collection_record *c = records_collection(all, r->ns);
   const bson_t *indexes = part_at(r->op->arena, r->body, "indexes");
   bson_iter_t it;
-  bson_t spec;
   note_unique_indexes(all, r->ns, indexes);
   for (bson_iter_init(&it, indexes); c != NULL && bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (doc_bool(&spec, "unique", false) && is_collated(&spec, NULL))
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_bool(spec, "unique", false) && is_collated(spec, NULL))
       c->obstacle = "it has a unique index with a collation";
   }
 }

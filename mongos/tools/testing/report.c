@@ -307,13 +307,13 @@ static bool is_obsolete(const void *report, const struct finding *f) {
 // production and for the tests, and a run uses only one rule of each pair.
 static bool rule_took_effect(const struct report *x, const bson_t *rule) {
   const char *pattern = doc_str(rule, "pattern", "");
-  bson_t other, key, other_key;
+  bson_t key, other_key;
   if (map_gets(x->used_patterns, pattern) != NULL) return true;
   if (!doc_doc(rule, "key", &key)) return false;
   for (bson_iter_t it = doc_iter(x->rules); bson_iter_next(&it);) {
-    iter_doc(&other, &it);
-    const char *used = doc_str(&other, "pattern", "");
-    if (map_gets(x->used_patterns, used) == NULL || !doc_doc(&other, "key", &other_key)) continue;
+    const bson_t *other = ITER_DOC(&it);
+    const char *used = doc_str(other, "pattern", "");
+    if (map_gets(x->used_patterns, used) == NULL || !doc_doc(other, "key", &other_key)) continue;
     bool overlaps = namespace_matches(pattern, used) || namespace_matches(used, pattern);
     if (overlaps && shard_key_equal_patterns(&key, &other_key)) return true;
   }
@@ -324,12 +324,11 @@ static bool rule_took_effect(const struct report *x, const bson_t *rule) {
 static void note_unused_rules(struct report *x, bson_t *reply) {
   const char *named = "";
   size_t n = 0, with_key = 0;
-  bson_t rule;
   for (bson_iter_t it = doc_iter(x->rules); bson_iter_next(&it);) {
-    iter_doc(&rule, &it);
-    const char *pattern = doc_str(&rule, "pattern", "");
-    with_key += doc_bool(&rule, "key", false);
-    if (doc_bool(&rule, "key", false) && !rule_took_effect(x, &rule) && n++ < NAMED_IN_NOTE)
+    const bson_t *rule = ITER_DOC(&it);
+    const char *pattern = doc_str(rule, "pattern", "");
+    with_key += doc_bool(rule, "key", false);
+    if (doc_bool(rule, "key", false) && !rule_took_effect(x, rule) && n++ < NAMED_IN_NOTE)
       named = arena_printf(x->draft.arena, "%s%s%s", named, *named ? ", " : "", pattern);
   }
   if (n > NAMED_IN_NOTE) named = arena_printf(x->draft.arena, "%s and %zu more", named, n - NAMED_IN_NOTE);

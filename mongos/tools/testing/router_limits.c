@@ -47,12 +47,11 @@ static bool is_commit(const struct request *r, const bson_t *reply) {
 // Without `on`, a replica set matches the documents by _id alone.
 static bool merges_by_key(const struct request *r, const bson_t *reply) {
   bson_iter_t stage;
-  bson_t spec;
   if (!is_command(r, "aggregate") || strstr(doc_str(reply, "errmsg", ""), "'_id'") != NULL) return false;
   for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "pipeline")); bson_iter_next(&it);) {
     if (!first_field(&it, &stage) || strcmp(bson_iter_key(&stage), "$merge") != 0) continue;
-    iter_doc(&spec, &stage);
-    return !doc_has(&spec, "on");
+    const bson_t *spec = ITER_DOC(&stage);
+    return !doc_has(spec, "on");
   }
   return false;
 }

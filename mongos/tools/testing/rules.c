@@ -123,14 +123,14 @@ static const bson_t *conflicting_index(struct arena *a, const bson_t *indexes, c
                                        const bson_t *default_collation) {
   struct shard_key key;
   struct error ignored;
-  bson_t spec, fields;
+  bson_t fields;
   if (!shard_key_parse(a, pattern, &key, &ignored)) return NULL;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    bool unique = doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false);
-    if (!unique || !doc_doc(&spec, "key", &fields) || bson_empty(&fields) || doc_bool(&spec, "clustered", false))
+    const bson_t *spec = ITER_DOC(&it);
+    bool unique = doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false);
+    if (!unique || !doc_doc(spec, "key", &fields) || bson_empty(&fields) || doc_bool(spec, "clustered", false))
       continue;
-    if (!shard_key_allows_unique(&key, &fields) || is_collated(&spec, default_collation)) return doc_copy(a, &spec);
+    if (!shard_key_allows_unique(&key, &fields) || is_collated(spec, default_collation)) return doc_copy(a, spec);
   }
   return NULL;
 }
@@ -310,10 +310,9 @@ static bool has_default_key(struct request *r, const struct placement *p, const 
 }
 
 static bool has_unique_index(const bson_t *indexes) {
-  bson_t spec;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
-    iter_doc(&spec, &it);
-    if (doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false)) return true;
+    const bson_t *spec = ITER_DOC(&it);
+    if (doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false)) return true;
   }
   return false;
 }
@@ -372,20 +371,18 @@ static bool admit_unsharded_only(struct request *r, const struct finding *f, con
 
 // The target of $out or $merge is a collection name or {db, coll}.
 static const char *target_namespace(const struct request *r, const bson_iter_t *target) {
-  bson_t spec;
-  iter_doc(&spec, target);
-  const char *name = BSON_ITER_HOLDS_UTF8(target) ? bson_iter_utf8(target, NULL) : doc_str(&spec, "coll", "");
-  return arena_printf(r->op->arena, "%s.%s", doc_str(&spec, "db", r->db), name);
+  const bson_t *spec = ITER_DOC(target);
+  const char *name = BSON_ITER_HOLDS_UTF8(target) ? bson_iter_utf8(target, NULL) : doc_str(spec, "coll", "");
+  return arena_printf(r->op->arena, "%s.%s", doc_str(spec, "db", r->db), name);
 }
 
 // $merge reads the key of its target before it writes, so a new target must be sharded first.
 static bool admit_merge(struct request *r, const bson_iter_t *stage, struct error *err) {
-  bson_t spec;
   bson_iter_t into;
   struct placement p;
   bool is_default;
-  iter_doc(&spec, stage);
-  const char *ns = target_namespace(r, doc_get(&spec, "into", &into) ? &into : stage);
+  const bson_t *spec = ITER_DOC(stage);
+  const char *ns = target_namespace(r, doc_get(spec, "into", &into) ? &into : stage);
   return rule_for(r->op->arena, testing_of(r), ns, &is_default) == NULL || !namespace_valid(ns, NULL) ||
          placement_get(r->op, router_of(r), ns, true, &p, err);
 }

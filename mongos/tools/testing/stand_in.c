@@ -51,12 +51,12 @@ void stand_in_append_status(const struct router *rt, bson_t *reply) {
 // Clients must find the member under the name that its configuration has.
 static void initiate(struct router *rt, const bson_t *body) {
   const char *port = strrchr(rt->host_port, ':'), *own = NULL;
-  bson_t config, members, member;
+  bson_t config, members;
   bson_iter_t it;
   if (doc_doc(body, "replSetInitiate", &config) && doc_doc(&config, "members", &members)) {
     for (bson_iter_init(&it, &members); own == NULL && bson_iter_next(&it);) {
-      iter_doc(&member, &it);
-      const char *host = doc_str(&member, "host", ""), *colon = strrchr(host, ':');
+      const bson_t *member = ITER_DOC(&it);
+      const char *host = doc_str(member, "host", ""), *colon = strrchr(host, ':');
       if (colon != NULL && strcmp(colon, port) == 0) own = arena_strdup(rt->arena, host);
     }
   }

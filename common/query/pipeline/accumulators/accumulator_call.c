@@ -53,18 +53,17 @@ bool accumulator_parse_field(struct arena *a, const char *name, const bson_value
 
 void accumulator_merging_call(const struct accumulator_call *c, const char *name, bson_t *out) {
   struct buf path __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_t args;
   buf_printf(&path, "$%s", name);
   if (!c->type->input) {
     bson_append_utf8(out, c->type->name, -1, buf_str(&path), -1);
     return;
   }
-  bson_append_document_begin(out, c->type->name, -1, &args);
+  bson_t *args = DOC_BEGIN(out, c->type->name);
   for (bson_iter_t it = value_elements(&c->argument); bson_iter_next(&it);) {
-    if (strcmp(bson_iter_key(&it), c->type->input) != 0) doc_append_iter(&args, NULL, &it);
+    if (strcmp(bson_iter_key(&it), c->type->input) != 0) doc_append_iter(args, NULL, &it);
   }
-  bson_append_utf8(&args, c->type->input, -1, buf_str(&path), -1);
-  bson_append_document_end(out, &args);
+  bson_append_utf8(args, c->type->input, -1, buf_str(&path), -1);
+  bson_append_document_end(out, args);
 }
 
 bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, const bson_value_t *id,

@@ -53,12 +53,11 @@ static bool add_avg(struct accumulator *a, const bson_value_t *v, struct error *
 }
 
 static bool merge_avg(struct accumulator *a, const bson_value_t *partial, struct error *err) {
-  bson_t doc;
   bson_value_t sum;
   if (!value_is_doc(partial)) return bad_partial(a, err);
-  doc_view(&doc, partial->value.v_doc.data, partial->value.v_doc.data_len);
-  if (!doc_value(&doc, "sum", &sum) || !number_sum_merge(&a->sum, &sum)) return bad_partial(a, err);
-  a->count += doc_i64(&doc, "count", 0);
+  const bson_t *doc = VALUE_DOC(partial);
+  if (!doc_value(doc, "sum", &sum) || !number_sum_merge(&a->sum, &sum)) return bad_partial(a, err);
+  a->count += doc_i64(doc, "count", 0);
   return true;
 }
 
@@ -204,13 +203,12 @@ static bool add_std_dev(struct accumulator *a, const bson_value_t *v, struct err
 
 // Chan's formula for joining two runs of Welford's algorithm.
 static bool merge_std_dev(struct accumulator *a, const bson_value_t *partial, struct error *err) {
-  bson_t doc;
   if (!value_is_doc(partial)) return bad_partial(a, err);
-  doc_view(&doc, partial->value.v_doc.data, partial->value.v_doc.data_len);
-  int64_t count = doc_i64(&doc, "count", 0);
+  const bson_t *doc = VALUE_DOC(partial);
+  int64_t count = doc_i64(doc, "count", 0);
   if (count == 0) return true;
-  double total = (double)(a->count + count), distance = doc_double(&doc, "mean", 0) - a->mean;
-  a->squares += doc_double(&doc, "m2", 0) + distance * distance * (double)a->count * (double)count / total;
+  double total = (double)(a->count + count), distance = doc_double(doc, "mean", 0) - a->mean;
+  a->squares += doc_double(doc, "m2", 0) + distance * distance * (double)a->count * (double)count / total;
   a->mean += distance * (double)count / total;
   a->count += count;
   return true;

@@ -181,9 +181,8 @@ static bool parse_sorted(struct accumulator_parser *p, const bson_value_t *arg, 
   if (!value_is_doc(by)) {
     return error_set(p->err, 10065, "invalid parameter: expected an object (sortBy)");
   }
-  bson_t pattern;
-  doc_view(&pattern, by->value.v_doc.data, by->value.v_doc.data_len);
-  out->sort = sort_parse(p->arena, &pattern, p->err);
+  const bson_t *pattern = VALUE_DOC(by);
+  out->sort = sort_parse(p->arena, pattern, p->err);
   if (!out->sort || !sort_describe_by(out->sort, p->vars->metadata, p->err)) return false;
   sort_collate(out->sort, out->collation);
   return (!several || parse_n(p, &args[2].v, out)) && parse_input(p, &args[0].v, out);

@@ -136,11 +136,10 @@ void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
   for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
     struct key key = {r->heap[i].bytes, r->heap[i].key_len};
     bson_value_t v = value_of(&r->heap[i]);
-    bson_t pair;
-    bson_array_begin_doc(&list, &pair);
-    bson_append_binary(&pair, "k", -1, BSON_SUBTYPE_BINARY, key.data, (uint32_t)key.len);
-    doc_append_value(&pair, "v", &v);
-    bson_array_end_doc(&list, &pair);
+    bson_t *pair = BSON_ARRAY_BEGIN_DOC(&list);
+    bson_append_binary(pair, "k", -1, BSON_SUBTYPE_BINARY, key.data, (uint32_t)key.len);
+    doc_append_value(pair, "v", &v);
+    bson_array_end_doc(&list, pair);
   }
   make_heap(r, b);
 }
@@ -148,10 +147,9 @@ void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
 bool ranking_merge(struct ranking *r, struct budget *b, const bson_value_t *array) {
   if (!value_is_array(array)) return false;
   for (bson_iter_t it = value_elements(array); bson_iter_next(&it) && budget_check(b, NULL);) {
-    bson_t pair;
     bson_value_t key, v;
-    iter_doc(&pair, &it);
-    if (!doc_value(&pair, "k", &key) || key.value_type != BSON_TYPE_BINARY || !doc_value(&pair, "v", &v)) return false;
+    const bson_t *pair = ITER_DOC(&it);
+    if (!doc_value(pair, "k", &key) || key.value_type != BSON_TYPE_BINARY || !doc_value(pair, "v", &v)) return false;
     ranking_add(r, (struct key){key.value.v_binary.data, key.value.v_binary.data_len}, &v);
   }
   return true;

@@ -21,11 +21,10 @@ struct moving {
 };
 
 static void collect(struct arena *a, struct bson_array *to, const struct condition *c) {
-  bson_t filter;
   if (!to->bson) to->bson = arena_bson(a);
-  bson_array_begin_doc(to, &filter);
-  doc_append_value(&filter, c->name, &c->operand);
-  bson_array_end_doc(to, &filter);
+  bson_t *filter = BSON_ARRAY_BEGIN_DOC(to);
+  doc_append_value(filter, c->name, &c->operand);
+  bson_array_end_doc(to, filter);
 }
 
 static bool spec_has(const bson_value_t *spec, const char *name) {

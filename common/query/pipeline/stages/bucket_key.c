@@ -84,18 +84,17 @@ static bool read_switch(const struct pipeline *p, const bson_t *id, struct bucke
   (void)path_get(id, "$switch.default.$literal", &b->otherwise);
   b->bounds = arena_grow(p->arena, NULL, b->n++, &capacity, sizeof *b->bounds);
   for (bson_iter_t it = value_elements(&branches); bson_iter_next(&it); b->n++) {
-    bson_t branch;
-    iter_doc(&branch, &it);
+    const bson_t *branch = ITER_DOC(&it);
     b->bounds = arena_grow(p->arena, b->bounds, b->n, &capacity, sizeof *b->bounds);
     if (b->n == 1) {
-      if (!path_get(&branch, "then.$literal", b->bounds) || !path_get(&branch, "case.$and.0.$gte.0", &b->group_by) ||
+      if (!path_get(branch, "then.$literal", b->bounds) || !path_get(branch, "case.$and.0.$gte.0", &b->group_by) ||
           (!value_is_doc(&b->group_by) && !value_is_string(&b->group_by)))
         return false;
       group_by_bytes = value_is_doc(&b->group_by) ? b->group_by.value.v_doc.data_len : b->group_by.value.v_utf8.len;
     }
     // The test of the size keeps the caller from writing far more bytes than `id` has.
-    if (branch.len < group_by_bytes || !budget_check(pipeline_budget(p), NULL) ||
-        !path_get(&branch, "case.$and.1.$lt.1.$literal", &b->bounds[b->n]) ||
+    if (branch->len < group_by_bytes || !budget_check(pipeline_budget(p), NULL) ||
+        !path_get(branch, "case.$and.1.$lt.1.$literal", &b->bounds[b->n]) ||
         value_compare_by(pipeline_collation(p), &b->bounds[b->n - 1], &b->bounds[b->n]) >= 0)
       return false;
   }
@@ -106,12 +105,11 @@ bson_value_t bucket_key_search(const struct pipeline *p, bson_value_t id) {
   enum { MIN_BOUNDS = 4 };
   struct buf expected __attribute__((cleanup(buf_cleanup))) = {0};
   struct bucket_key b = {.otherwise = value_missing()};
-  bson_t spec;
   if (!value_is_doc(&id)) return id;
-  doc_view(&spec, id.value.v_doc.data, id.value.v_doc.data_len);
-  if (!read_switch(p, &spec, &b) || b.n < MIN_BOUNDS || !stages_are_repeatable(&spec)) return id;
+  const bson_t *spec = VALUE_DOC(&id);
+  if (!read_switch(p, spec, &b) || b.n < MIN_BOUNDS || !stages_are_repeatable(spec)) return id;
   write_switch(&expected, pipeline_budget(p), NULL, &b, 1);
-  if (expected.len != spec.len || memcmp(expected.data, bson_get_data(&spec), spec.len) != 0) return id;
+  if (expected.len != spec->len || memcmp(expected.data, bson_get_data(spec), spec->len) != 0) return id;
   struct buf *out = arena_buf(p->arena, 0);
   struct call let = begin_call(out, NULL, "$let", BSON_TYPE_DOCUMENT);
   write_wrapped(out, "vars", "value", &b.group_by);

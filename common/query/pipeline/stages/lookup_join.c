@@ -87,12 +87,11 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
   // $in would search by a regular expression.
   bson_append_array_begin(filter, "$or", -1, &list);
   for (bson_iter_t it = doc_iter(values); bson_iter_next(&it) && memory_check(NULL);) {
-    bson_t one;
-    bson_append_document_begin(&list, bson_iter_key(&it), -1, &one);
-    bson_append_document_begin(&one, path, -1, &condition);
+    bson_t *one = DOC_BEGIN(&list, bson_iter_key(&it));
+    bson_append_document_begin(one, path, -1, &condition);
     doc_append_iter(&condition, "$eq", &it);
-    bson_append_document_end(&one, &condition);
-    bson_append_document_end(&list, &one);
+    bson_append_document_end(one, &condition);
+    bson_append_document_end(&list, one);
   }
   bson_append_array_end(filter, &list);
   return memory_check(err) ? filter : NULL;

@@ -114,16 +114,15 @@ static bool check_step(struct stage_parser *p, struct densify *d) {
 }
 
 static bool parse_range(struct stage_parser *p, struct densify *d, const bson_value_t *v) {
-  bson_t range;
   bson_value_t step, bounds, unit;
   if (!value_is_doc(v)) {
     return error_set(p->err, ERR_TypeMismatch,
                      "BSON field '$densify.range' is the wrong type '%s', expected type 'object'",
                      type_name(v->value_type));
   }
-  doc_view(&range, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (!doc_value(&range, "step", &step)) return missing(p, "range.step");
-  if (!doc_value(&range, "bounds", &bounds)) return missing(p, "range.bounds");
+  const bson_t *range = VALUE_DOC(v);
+  if (!doc_value(range, "step", &step)) return missing(p, "range.step");
+  if (!doc_value(range, "bounds", &bounds)) return missing(p, "range.bounds");
   if (!value_is_number(&step)) {
     return error_set(p->err, ERR_TypeMismatch,
                      "BSON field '$densify.range.step' is the wrong type '%s', expected types '[decimal, int, long, "
@@ -131,7 +130,7 @@ static bool parse_range(struct stage_parser *p, struct densify *d, const bson_va
                      type_name(step.value_type));
   }
   d->step = step;
-  if (doc_value(&range, "unit", &unit)) {
+  if (doc_value(range, "unit", &unit)) {
     if (!value_is_string(&unit)) {
       return error_set(p->err, ERR_TypeMismatch,
                        "BSON field '$densify.range.unit' is the wrong type '%s', expected type 'string'",
@@ -409,9 +408,8 @@ static bool next_densify(struct stage *s, const bson_t **doc, struct error *err)
     }
     if (d->ended) return true;
     if (!d->n_by && !value_is_missing(&d->lower) && !d->first) { // its range is filled even without any document
-      bson_t nothing;
-      doc_view(&nothing, empty, sizeof empty);
-      if (!partition_of(s, d, &nothing, &d->lower, err)) return false;
+      const bson_t *nothing = DOC_VIEW(empty, sizeof empty);
+      if (!partition_of(s, d, nothing, &d->lower, err)) return false;
     }
     if (!take_in(s, d, doc, err)) return false;
     if (*doc) return true;

@@ -31,7 +31,6 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
     return error_set(p->err, 40169, "the $facet specification must be a non-empty object");
   }
   for (size_t i = 0; bson_iter_next(&it); i++) {
-    bson_t stages;
     const char *name = bson_iter_key(&it);
     if (!BSON_ITER_HOLDS_ARRAY(&it)) {
       return error_set(p->err, 40170, "arguments to $facet must be arrays, %s is not", name);
@@ -40,13 +39,13 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
       return error_set(p->err, 40170, "the name of a facet may not begin with '$' or contain '.': %s", name);
     }
     if (!budget_check(pipeline_budget(p->pipeline), p->err)) return false;
-    iter_doc(&stages, &it);
+    const bson_t *stages = ITER_DOC(&it);
     struct stage_parser inner = *p;
     inner.inside_facet = true;
     struct facet *one = arena_zalloc(p->arena, sizeof *one);
     one->name = arena_strdup(p->arena, name);
     one->number = arena_printf(p->arena, "%zu", i);
-    one->pipeline = pipeline_parse_stages(&inner, &stages);
+    one->pipeline = pipeline_parse_stages(&inner, stages);
     if (!one->pipeline) return false;
     *last = one;
     last = &one->next;

@@ -44,40 +44,38 @@ static bool read_fill(struct stage_parser *p, const bson_value_t *spec, struct f
 }
 
 static bool take_method(struct stage_parser *p, struct fill *f, const char *path, const bson_value_t *method) {
-  bson_t function;
   const char *name = value_equals_text(method, "locf")     ? "$locf"
                      : value_equals_text(method, "linear") ? "$linearFill"
                                                            : NULL;
   if (!name) return error_set(p->err, 6050202, "Method must be either locf or linear");
-  bson_append_document_begin(f->windows, path, -1, &function);
-  bson_append_utf8(&function, name, -1, arena_printf(p->arena, "$%s", path), -1);
-  bson_append_document_end(f->windows, &function);
+  bson_t *function = DOC_BEGIN(f->windows, path);
+  bson_append_utf8(function, name, -1, arena_printf(p->arena, "$%s", path), -1);
+  bson_append_document_end(f->windows, function);
   return true;
 }
 
 static void take_value(struct stage_parser *p, struct fill *f, const char *path, const bson_value_t *value) {
-  bson_t expression, list;
-  bson_append_document_begin(f->values, path, -1, &expression);
-  bson_append_array_begin(&expression, "$ifNull", -1, &list);
+  bson_t list;
+  bson_t *expression = DOC_BEGIN(f->values, path);
+  bson_append_array_begin(expression, "$ifNull", -1, &list);
   bson_append_utf8(&list, "0", -1, arena_printf(p->arena, "$%s", path), -1);
   doc_append_value(&list, "1", value);
-  bson_append_array_end(&expression, &list);
-  bson_append_document_end(f->values, &expression);
+  bson_append_array_end(expression, &list);
+  bson_append_document_end(f->values, expression);
 }
 
 static bool take_output(struct stage_parser *p, struct fill *f, const char *path, const bson_value_t *spec) {
-  bson_t how;
   bson_value_t method = value_missing(), value = method;
   if (!value_is_doc(spec)) {
     return error_set(p->err, 6050200, "Each fill output specification must be an object with exactly one field");
   }
-  doc_view(&how, spec->value.v_doc.data, spec->value.v_doc.data_len);
-  bool by_method = doc_value(&how, "method", &method), by_value = doc_value(&how, "value", &value);
+  const bson_t *how = VALUE_DOC(spec);
+  bool by_method = doc_value(how, "method", &method), by_value = doc_value(how, "value", &value);
   if (by_method && by_value) {
     return error_set(p->err, 6050201,
                      "Each fill output specification must have exactly one of 'method' or 'value' fields, not both");
   }
-  if (bson_count_keys(&how) > (uint32_t)(by_method + by_value)) {
+  if (bson_count_keys(how) > (uint32_t)(by_method + by_value)) {
     return error_set(p->err, ERR_IDLUnknownField, "a fill output specification has an unknown field");
   }
   if (by_method) return take_method(p, f, path, &method);
@@ -87,11 +85,10 @@ static bool take_output(struct stage_parser *p, struct fill *f, const char *path
 
 // {f0: "$a", f1: "$b.c"}
 static bool partition(struct stage_parser *p, const struct fill *f, bson_t *to) {
-  bson_t by;
   size_t n = 0;
   if (!value_is_missing(&f->by)) doc_append_value(to, "partitionBy", &f->by);
   if (value_is_missing(&f->by_fields)) return true;
-  bson_append_document_begin(to, "partitionBy", -1, &by);
+  bson_t *by = DOC_BEGIN(to, "partitionBy");
   for (bson_iter_t it = value_elements(&f->by_fields); bson_iter_next(&it); n++) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
       return error_set(p->err, ERR_TypeMismatch,
@@ -101,9 +98,9 @@ static bool partition(struct stage_parser *p, const struct fill *f, bson_t *to) 
     if (!budget_check(pipeline_budget(p->pipeline), p->err) || !path_check(bson_iter_utf8(&it, NULL), p->err))
       return false;
     const char *path = arena_printf(p->arena, "$%s", bson_iter_utf8(&it, NULL));
-    bson_append_utf8(&by, arena_printf(p->arena, "f%zu", n), -1, path, -1);
+    bson_append_utf8(by, arena_printf(p->arena, "f%zu", n), -1, path, -1);
   }
-  bson_append_document_end(to, &by);
+  bson_append_document_end(to, by);
   return true;
 }
 

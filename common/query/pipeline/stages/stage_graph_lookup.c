@@ -237,9 +237,8 @@ static void collect_result(struct search *x, const bson_t *doc) {
   struct vertex *vertex = arena_alloc(a, sizeof *vertex);
   (void)id_of(x, doc);
   *vertex = (struct vertex){key_copy(a, &x->key), {arena_memdup(a, bson_get_data(doc), doc->len), doc->len}};
-  bson_t copy;
-  doc_view(&copy, vertex->doc.data, vertex->doc.len);
-  match_path_each(x->g->to_path, &copy, offer_value, &(struct offer){x, vertex});
+  const bson_t *copy = DOC_VIEW(vertex->doc.data, vertex->doc.len);
+  match_path_each(x->g->to_path, copy, offer_value, &(struct offer){x, vertex});
 }
 
 // --- one depth ---

@@ -69,10 +69,9 @@ static bool take_let(struct stage_parser *p, struct lookup *l, const bson_value_
     return error_set(p->err, ERR_FailedToParse, "$lookup argument 'let: %s' must be an object, is type %s",
                      value_text(p->arena, v), type_name(v->value_type));
   }
-  bson_t names;
-  doc_view(&names, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (!variables_new(p->arena, &names, 0, p->err)) return false;
-  l->let = arena_alloc(p->arena, (bson_count_keys(&names) + 1) * sizeof *l->let);
+  const bson_t *names = VALUE_DOC(v);
+  if (!variables_new(p->arena, names, 0, p->err)) return false;
+  l->let = arena_alloc(p->arena, (bson_count_keys(names) + 1) * sizeof *l->let);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it); l->n_let++) {
     struct expression *e = expression_parse(p->arena, bson_iter_value(&it), p->vars, p->err);
     if (!e) return false;
@@ -201,15 +200,14 @@ static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   if (!l->local) return l->stages;
   const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local), err);
   if (!filter) return NULL;
-  bson_t stage;
   struct bson_array stages = {.bson = arena_bson(l->held)};
   bson_iter_t it;
   bool more = bson_iter_init(&it, l->stages), matched = false;
   for (more = more && bson_iter_next(&it); more || !matched;) {
     if (!matched && (stages.n > 0 || l->from)) { // behind a stage that makes the documents
-      bson_array_begin_doc(&stages, &stage);
-      bson_append_document(&stage, "$match", -1, filter);
-      bson_array_end_doc(&stages, &stage);
+      bson_t *stage = BSON_ARRAY_BEGIN_DOC(&stages);
+      bson_append_document(stage, "$match", -1, filter);
+      bson_array_end_doc(&stages, stage);
       matched = true;
       continue;
     }

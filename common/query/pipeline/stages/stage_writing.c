@@ -123,10 +123,9 @@ static bool take_into(struct stage_parser *p, struct writing_stage *w, const bso
 }
 
 static bool take_let(struct stage_parser *p, struct writing_stage *w, const bson_value_t *v) {
-  bson_t names;
-  doc_view(&names, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (!variables_new(p->arena, &names, 0, p->err)) return false;
-  w->let = arena_alloc(p->arena, (bson_count_keys(&names) + 1) * sizeof *w->let);
+  const bson_t *names = VALUE_DOC(v);
+  if (!variables_new(p->arena, names, 0, p->err)) return false;
+  w->let = arena_alloc(p->arena, (bson_count_keys(names) + 1) * sizeof *w->let);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "new") == 0) {
@@ -225,10 +224,8 @@ static bool parse_merge(struct stage_parser *p, struct stage *s, bool *added) {
 // --- $out ---
 
 static bool take_out_names(struct stage_parser *p, struct writing_stage *w, const bson_value_t *v) {
-  bson_t spec;
-  doc_view(&spec, v->value.v_doc.data, v->value.v_doc.data_len);
-  if (!take_names(p, "$out", v, w) || !time_series_parse(p->arena, "$out", &spec, &w->time_series, p->err))
-    return false;
+  const bson_t *spec = VALUE_DOC(v);
+  if (!take_names(p, "$out", v, w) || !time_series_parse(p->arena, "$out", spec, &w->time_series, p->err)) return false;
   return (w->collection && w->db) ||
          error_set(p->err, ERR_IDLFailedToParse, "BSON field '$out.%s' is missing but a required field",
                    w->collection ? "db" : "coll");

@@ -12,8 +12,7 @@
 
 static bool parse_match(struct stage_parser *p, struct stage *s, bool *added) {
   if (!value_is_doc(&s->spec)) return error_set(p->err, 15959, "the match filter must be an expression in an object");
-  bson_t filter;
-  doc_view(&filter, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len);
+  const bson_t *filter = VALUE_DOC(&s->spec);
   struct match_options o = {0};
   if (p->vars) {
     o = (struct match_options){.let = p->vars->let,
@@ -23,7 +22,7 @@ static bool parse_match(struct stage_parser *p, struct stage *s, bool *added) {
                                .collation = p->vars->collation,
                                .budget = p->vars->budget};
   }
-  struct match *m = s->state = match_parse_without_where(p->arena, &filter, &o, p->err);
+  struct match *m = s->state = match_parse_without_where(p->arena, filter, &o, p->err);
   bool in_or;
   if (m && match_text(m, &in_or) && p->pipeline->n)
     return error_set(p->err, 17313, "$match with $text is only allowed as the first pipeline stage");
@@ -56,18 +55,16 @@ struct sort_stage {
 // Returns whether the pattern begins with {$meta: "randVal"}. Random values have no ties for later fields to break.
 static bool is_random_order(const bson_t *pattern) {
   bson_iter_t it;
-  bson_t key;
   if (!bson_iter_init(&it, pattern) || !bson_iter_next(&it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
-  iter_doc(&key, &it);
-  return bson_count_keys(&key) == 1 && strcmp(doc_str(&key, "$meta", ""), "randVal") == 0;
+  const bson_t *key = ITER_DOC(&it);
+  return bson_count_keys(key) == 1 && strcmp(doc_str(key, "$meta", ""), "randVal") == 0;
 }
 
 static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
   if (!value_is_doc(&s->spec)) return error_set(p->err, 15973, "the $sort key specification must be an object");
-  bson_t pattern;
-  doc_view(&pattern, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len);
-  if (bson_empty(&pattern)) return error_set(p->err, 15976, "$sort stage must have at least one sort key");
-  if (is_random_order(&pattern)) {
+  const bson_t *pattern = VALUE_DOC(&s->spec);
+  if (bson_empty(pattern)) return error_set(p->err, 15976, "$sort stage must have at least one sort key");
+  if (is_random_order(pattern)) {
     bson_t *sample = arena_bson(p->arena);
     BSON_APPEND_INT64(sample, "size", INT64_MAX);
     bson_value_t spec = value_doc(sample);
@@ -75,7 +72,7 @@ static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
     return pipeline_add_stage(p, "$sample", &spec);
   }
   struct sort_stage *state = arena_zalloc(p->arena, sizeof *state);
-  state->sort = sort_parse(p->arena, &pattern, p->err);
+  state->sort = sort_parse(p->arena, pattern, p->err);
   s->state = state;
   if (!state->sort) return false;
   sort_collate(state->sort, pipeline_collation(p->pipeline));
@@ -118,11 +115,10 @@ static bool next_sort(struct stage *s, const bson_t **doc, struct error *err) {
 
 static void describe_sort(const struct stage *s, bson_t *out) {
   const struct sort_stage *state = s->state;
-  bson_t inside;
-  bson_append_document_begin(out, "$sort", -1, &inside);
-  bson_append_document(&inside, "sortKey", -1, sort_pattern(state->sort));
-  if (state->limit) bson_append_int64(&inside, "limit", -1, state->limit);
-  bson_append_document_end(out, &inside);
+  bson_t *inside = DOC_BEGIN(out, "$sort");
+  bson_append_document(inside, "sortKey", -1, sort_pattern(state->sort));
+  if (state->limit) bson_append_int64(inside, "limit", -1, state->limit);
+  bson_append_document_end(out, inside);
 }
 
 const struct sort *stage_sort_of(const struct stage *s, int64_t *limit) {

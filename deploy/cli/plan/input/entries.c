@@ -101,10 +101,9 @@ static void take_write(struct entry *x, const bson_t *write) {
 
 static void take_bulk(struct entry *x, const bson_t *command) {
   bson_iter_t value;
-  bson_t op;
   for (bson_iter_t it = doc_iter(part_at(x->arena, command, "ops")); bson_iter_next(&it);) {
-    iter_doc(&op, &it);
-    const char *name = command_name(&op, &value);
+    const bson_t *op = ITER_DOC(&it);
+    const char *name = command_name(op, &value);
     if (!*name || !iter_is_number(&value)) continue;
     x->ns = doc_str(part_at(x->arena, command, arena_printf(x->arena, "nsInfo.%lld", (long long)iter_i64(&value))),
                     "ns", "");
@@ -112,7 +111,7 @@ static void take_bulk(struct entry *x, const bson_t *command) {
     if (!strcmp(name, "insert"))
       take_inserts(x, 1);
     else
-      take_write(x, &op);
+      take_write(x, op);
   }
 }
 
@@ -357,10 +356,10 @@ static void expand_arrays(const bson_t *from, bson_t *to) {
     if (BSON_ITER_HOLDS_UTF8(&it) && !strncmp(bson_iter_utf8(&it, NULL), "?array", strlen("?array"))) {
       BCON_APPEND(to, name, "[", "?", "?", "]");
     } else if (is_array || BSON_ITER_HOLDS_DOCUMENT(&it)) {
-      bson_t inner, copy;
-      iter_doc(&inner, &it);
+      bson_t copy;
+      const bson_t *inner = ITER_DOC(&it);
       (is_array ? bson_append_array_begin : bson_append_document_begin)(to, name, -1, &copy);
-      expand_arrays(&inner, &copy);
+      expand_arrays(inner, &copy);
       (is_array ? bson_append_array_end : bson_append_document_end)(to, &copy);
     } else {
       doc_append_iter(to, NULL, &it);
@@ -420,17 +419,16 @@ static void take_reported_collection(struct entry *x, const bson_t *c) {
 }
 
 static void take_test_report(struct entry *x, const bson_t *report) {
-  bson_t one;
   x->all->queries->provenance.is_of_test_report = true;
   for (bson_iter_t it = doc_iter(part_at(x->arena, report, "collections")); bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    if (is_application_collection(x->ns = doc_str(&one, "ns", ""))) take_reported_collection(x, &one);
+    const bson_t *one = ITER_DOC(&it);
+    if (is_application_collection(x->ns = doc_str(one, "ns", ""))) take_reported_collection(x, one);
   }
   for (bson_iter_t it = doc_iter(part_at(x->arena, report, "findings")); bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    bool is_broadcast = !strncmp(doc_str(&one, "kind", ""), "broadcast-", strlen("broadcast-"));
-    if (is_broadcast && is_application_collection(x->ns = doc_str(&one, "ns", "")))
-      add_shape(x, part_at(x->arena, &one, "shape"), count_at(&one, "count"));
+    const bson_t *one = ITER_DOC(&it);
+    bool is_broadcast = !strncmp(doc_str(one, "kind", ""), "broadcast-", strlen("broadcast-"));
+    if (is_broadcast && is_application_collection(x->ns = doc_str(one, "ns", "")))
+      add_shape(x, part_at(x->arena, one, "shape"), count_at(one, "count"));
   }
   x->all->is_test_report = true;
   x->result = SKIP_NONE;

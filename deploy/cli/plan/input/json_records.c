@@ -174,10 +174,9 @@ static void end_line(struct line *l, struct json_skipped *skipped) {
 // collect(), which happens once for each block of the input.
 static bool take_ordinary_line(struct scanner *s, const struct log_reader *reader) {
   const uint8_t *newline = memchr(s->at, '\n', BSON_MIN((size_t)(s->end - s->at), MAX_ORDINARY_LINE_BYTES));
-  bson_t entry;
   if (!newline || !log_line_convert((const char *)s->at, (size_t)(newline - s->at), &s->text)) return false;
-  doc_view(&entry, s->text.data, s->text.len);
-  reader->entry(reader->ctx, &entry);
+  const bson_t *entry = DOC_VIEW(s->text.data, s->text.len);
+  reader->entry(reader->ctx, entry);
   s->at = newline;
   return true;
 }

@@ -25,12 +25,11 @@ bool log_settings_are_in(int64_t id) {
 
 // Returns whether a filter reads a field of the operation other than `ns`.
 static bool is_selective(const bson_t *filter) {
-  bson_t inner;
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it), *text = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : "";
     if (!strcmp(name, "ns")) continue;
-    iter_doc(&inner, &it);
-    if ((*name != '$' && !isdigit((unsigned char)*name)) || *text == '$' || is_selective(&inner)) return true;
+    const bson_t *inner = ITER_DOC(&it);
+    if ((*name != '$' && !isdigit((unsigned char)*name)) || *text == '$' || is_selective(inner)) return true;
   }
   return false;
 }

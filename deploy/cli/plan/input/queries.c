@@ -242,11 +242,11 @@ struct assignment assignment_of(const bson_value_t *id, const bson_value_t *valu
 
 static void keep_assignment(struct queries *q, struct field_updates *u, const struct statement *s, const char *path) {
   bson_value_t id, value;
-  bson_t update, set;
+  bson_t set;
   if (u->n_assignments == MAX_FIELD_ASSIGNMENTS || q->n_assignments == MAX_ASSIGNMENTS) return;
   if (s->update.value_type != BSON_TYPE_DOCUMENT || !filter_equality(s->filter, "_id", &id)) return;
-  doc_view(&update, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
-  if (!doc_doc(&update, "$set", &set) || !doc_value(&set, path, &value)) return;
+  const bson_t *update = VALUE_DOC(&s->update);
+  if (!doc_doc(update, "$set", &set) || !doc_value(&set, path, &value)) return;
   u->assignments = arena_grow(q->arena, u->assignments, u->n_assignments, &u->cap, sizeof *u->assignments);
   u->assignments[u->n_assignments++] = assignment_of(&id, &value);
   q->n_assignments++;
@@ -286,14 +286,14 @@ static void count_updates(struct queries *q, struct map *updates, const struct s
 
 static void count_out_stage(struct queries *q, const struct statement *s, int64_t count) {
   __attribute__((cleanup(buf_cleanup))) struct buf ns = {0};
-  bson_t pipeline, target;
+  bson_t pipeline;
   bson_iter_t it, stage;
   if (!s->options || !doc_doc(s->options, "pipeline", &pipeline)) return;
   for (bson_iter_init(&it, &pipeline); !ns.len && bson_iter_next(&it);) {
     if (!first_field(&it, &stage) || strcmp(bson_iter_key(&stage), "$out") != 0) continue;
-    iter_doc(&target, &stage);
-    const char *db = doc_str(&target, "db", s->ns);
-    const char *name = BSON_ITER_HOLDS_UTF8(&stage) ? bson_iter_utf8(&stage, NULL) : doc_str(&target, "coll", "");
+    const bson_t *target = ITER_DOC(&stage);
+    const char *db = doc_str(target, "db", s->ns);
+    const char *name = BSON_ITER_HOLDS_UTF8(&stage) ? bson_iter_utf8(&stage, NULL) : doc_str(target, "coll", "");
     buf_printf(&ns, "%.*s.%s", (int)strcspn(db, "."), db, name);
   }
   struct collection_queries *c = ns.len ? record_of(q, collection_of(q, buf_str(&ns))) : NULL;

@@ -62,12 +62,11 @@ static bool has_entries(const struct query_file *f) {
 
 static bool read_documents(struct query_file *f, struct input *s, struct error *err) {
   const uint8_t *data;
-  bson_t doc;
   for (size_t len; input_peek(s, 1, &data);) {
     if (f->entries.total == MAX_FOREIGN_DOCUMENTS && !has_entries(f)) break;
     if (!input_read_document(s, &data, &len, err)) return !has_entries(f);
-    doc_view(&doc, data, len);
-    entries_add(&f->entries, &doc);
+    const bson_t *doc = DOC_VIEW(data, len);
+    entries_add(&f->entries, doc);
   }
   return input_ok(s, err);
 }

@@ -100,10 +100,9 @@ static bool create_index(struct session *s, const struct target *t, const bson_t
 }
 
 static bool create_indexes(struct session *s, const struct target *t, struct error *err) {
-  bson_t index;
   for (bson_iter_t it = doc_iter(part_at(s->op->arena, t->spooled->metadata, "indexes")); bson_iter_next(&it);) {
-    iter_doc(&index, &it);
-    if (!create_index(s, t, &index, err)) return false;
+    const bson_t *index = ITER_DOC(&it);
+    if (!create_index(s, t, index, err)) return false;
   }
   return true;
 }

@@ -57,14 +57,13 @@ bool session_distribution(struct session *s, const char *ns, struct distribution
                                   "{", "$shardedDataDistribution", "{", "}", "}",                     //
                                   "{", "$match", "{", "ns", BCON_UTF8(ns), "}", "}", "]");
   const bson_t *reply = session_run(s, "admin", command, err);
-  bson_t shard;
   *out = (struct distribution){0};
   if (!reply) return false;
   for (bson_iter_t it = doc_iter(part_at(s->op->arena, reply, "cursor.firstBatch.0.shards")); bson_iter_next(&it);) {
-    iter_doc(&shard, &it);
-    size_t position = shard_position(s, doc_str(&shard, "shardName", ""));
-    out->bytes[position] = doc_double(&shard, "ownedSizeBytes", 0);
-    out->documents[position] = doc_double(&shard, "numOwnedDocuments", 0);
+    const bson_t *shard = ITER_DOC(&it);
+    size_t position = shard_position(s, doc_str(shard, "shardName", ""));
+    out->bytes[position] = doc_double(shard, "ownedSizeBytes", 0);
+    out->documents[position] = doc_double(shard, "numOwnedDocuments", 0);
   }
   return true;
 }

@@ -107,9 +107,9 @@ static void compact(struct spool *s) {
 
 // Returns the number of measurements in a bucket, or 0 if the document is no bucket.
 static int64_t measurements_in(const uint8_t *doc, size_t len) {
-  bson_t bucket, control, data, ids;
-  doc_view(&bucket, doc, len);
-  if (!doc_doc(&bucket, "control", &control) || !doc_doc(&bucket, "data", &data)) return 0;
+  bson_t control, data, ids;
+  const bson_t *bucket = DOC_VIEW(doc, len);
+  if (!doc_doc(bucket, "control", &control) || !doc_doc(bucket, "data", &data)) return 0;
   return doc_i64(&control, "count", doc_doc(&data, "_id", &ids) ? bson_count_keys(&ids) : 1);
 }
 
@@ -130,12 +130,11 @@ void spool_add(struct spool *s, struct spooled_collection *c, const uint8_t *doc
 
 bool spool_each(struct spool *s, spooled_fn fn, void *ctx, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf bytes = {0};
-  bson_t doc;
   if (s->failure.code) return error_set(err, s->failure.code, "%s", s->failure.message);
   if (fseek(s->file, 0, SEEK_SET) != 0) return file_failed(err);
   for (struct record r; read_record(s, s->file, &r, &bytes);) {
-    doc_view(&doc, bytes.data, r.len);
-    if (!fn(ctx, s->collections[r.collection], &doc, err)) return false;
+    const bson_t *doc = DOC_VIEW(bytes.data, r.len);
+    if (!fn(ctx, s->collections[r.collection], doc, err)) return false;
   }
   return !ferror(s->file) || file_failed(err);
 }

@@ -37,10 +37,9 @@ static bool route(struct tally *t, struct weighted_filter q, struct error *err) 
   const bson_t *reply = session_run(s, t->name.db, explain, err);
   if (!reply) return !ends_rehearsal(err);
   const bson_t *shards = part_at(s->op->arena, reply, "queryPlanner.winningPlan.shards");
-  bson_t shard;
   for (bson_iter_t it = doc_iter(shards); bson_iter_next(&it);) {
-    iter_doc(&shard, &it);
-    t->by_shard[shard_position(s, doc_str(&shard, "shardName", ""))] += q.share;
+    const bson_t *shard = ITER_DOC(&it);
+    t->by_shard[shard_position(s, doc_str(shard, "shardName", ""))] += q.share;
   }
   if (q.restricts_key && bson_count_keys(shards) == 1) t->targeted += q.share;
   if (!bson_empty(shards)) t->routed += q.share;
@@ -52,10 +51,9 @@ static bool route_shape(struct tally *t, const struct query_shape *q, double tot
   double with_values = (double)q->with_values / total, before = t->routed, wanted = EXPLAINED_QUERIES * with_values;
   size_t n = (size_t)fmin((double)q->n_examples, restricts_key ? ceil(wanted) : fmin(wanted, EXPLAINED_BROADCASTS));
   for (size_t i = 0; i < n; i++) {
-    bson_t filter;
-    doc_view(&filter, q->examples[i], row_length(q->examples[i]));
+    const bson_t *filter = DOC_VIEW(q->examples[i], row_length(q->examples[i]));
     arena_reset(t->session->op->arena);
-    struct weighted_filter example = {&filter, q->is_collated, restricts_key, with_values / (double)n};
+    struct weighted_filter example = {filter, q->is_collated, restricts_key, with_values / (double)n};
     if (!route(t, example, err)) return false;
   }
   double rest = (double)q->count / total - (t->routed - before);
@@ -102,10 +100,9 @@ static bool route_like_documents(struct tally *t, size_t fields, struct error *e
   const bson_t *sample = sample_keys(t, fields, err);
   if (!sample) return !ends_rehearsal(err);
   double share = t->by_fixed_fields[fields] / fmax(1, bson_count_keys(sample));
-  bson_t values;
   for (bson_iter_t it = doc_iter(sample); bson_iter_next(&it);) {
-    iter_doc(&values, &it);
-    struct weighted_filter q = {equalities(a, &t->key, &values, fields), .restricts_key = true, .share = share};
+    const bson_t *values = ITER_DOC(&it);
+    struct weighted_filter q = {equalities(a, &t->key, values, fields), .restricts_key = true, .share = share};
     if (!route(t, q, err)) return false;
   }
   return true;
