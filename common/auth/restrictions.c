@@ -26,7 +26,8 @@ static bool parse_range(const char *text, struct range *out) {
   return text[len + 1] && !*end && out->bits >= 0 && out->bits <= most;
 }
 
-bool address_in_range(const struct sockaddr_storage *address, const char *range) {
+// range: "10.0.0.0/8", "::1".
+static bool address_in_range(const struct sockaddr_storage *address, const char *range) {
   struct range r;
   if (!parse_range(range, &r) || r.family != address->ss_family) return false;
   const uint8_t *bytes = r.family == AF_INET6 ? ((const struct sockaddr_in6 *)address)->sin6_addr.s6_addr

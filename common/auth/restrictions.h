@@ -10,7 +10,5 @@
 
 bool restrictions_check(const bson_t *list, struct error *err); // its form
 bool restrictions_met(const bson_t *list, const struct sockaddr_storage *client, const struct sockaddr_storage *server);
-// range: "10.0.0.0/8", "::1".
-bool address_in_range(const struct sockaddr_storage *address, const char *range);
 
 #endif

@@ -229,7 +229,6 @@ struct store_file *file_ref(struct store_file *f);
 void file_unref(struct store_file *f);
 // Where the documents of a file are now: itself, or what it was merged into.
 struct store_file *file_now(struct store_file *f);
-void file_destroy(struct store_file *f);
 
 // --- the entry being applied (touched.c) ---
 bool store_touch(struct store *s,

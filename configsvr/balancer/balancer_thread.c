@@ -41,7 +41,7 @@ static void quit_when_idle(struct balancer_thread *t) {
   loop_stop(t->loop);
 }
 
-void balancer_term_unref(struct balancer_term *term) {
+static void balancer_term_unref(struct balancer_term *term) {
   if (--term->refs > 0) return;
   struct balancer_thread *t = term->thread;
   map_free(term->routings, routing_free);

@@ -62,8 +62,6 @@ struct balancer_order {
 };
 void balancer_obey(void *order); // frees it
 
-void balancer_term_unref(struct balancer_term *term);
-
 // balancer_round.c. One round; *moved: it moved something, so that the next round follows at once. *interval_ms: how
 // long to wait otherwise. false: it failed, err says why.
 bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *interval_ms, bool *moved,

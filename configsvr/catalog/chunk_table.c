@@ -84,8 +84,8 @@ bool chunk_newest(struct config_server *cs, struct arena *a, const uint8_t uuid[
   return walk_one(walk_begin(cs, a, by_version, &b, NULL, NULL, true), out);
 }
 
-bool chunk_newest_of_shard(struct config_server *cs, struct arena *a, const uint8_t uuid[16], const char *shard,
-                           struct chunk_type *out) {
+static bool chunk_newest_of_shard(struct config_server *cs, struct arena *a, const uint8_t uuid[16], const char *shard,
+                                  struct chunk_type *out) {
   // The newest chunks are mostly on the shards that are asked about; without one chunk there all are looked at.
   struct chunk_type any;
   if (!chunk_of_shard(cs, a, uuid, shard, NULL, &any)) return false;

@@ -8,8 +8,6 @@
 
 // Each returns false when there is none. A damaged document counts as none; the callers then refuse.
 bool chunk_newest(struct config_server *cs, struct arena *a, const uint8_t uuid[16], struct chunk_type *out);
-bool chunk_newest_of_shard(struct config_server *cs, struct arena *a, const uint8_t uuid[16], const char *shard,
-                           struct chunk_type *out);
 // The chunk that contains a full key.
 bool chunk_containing(struct config_server *cs, struct arena *a, const uint8_t uuid[16], const bson_t *key,
                       struct chunk_type *out);

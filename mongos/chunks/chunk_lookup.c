@@ -37,8 +37,8 @@ void chunk_of_key(struct arena *a, const struct placement *p, const bson_t *key,
   chunk_docs(p->routing->chunks, a, &out->chunk, &out->min, &out->max);
 }
 
-enum chunk_lookup chunk_of_query(struct arena *a, const struct placement *p, const bson_t *query,
-                                 struct chosen_chunk *out) {
+static enum chunk_lookup chunk_of_query(struct arena *a, const struct placement *p, const bson_t *query,
+                                        struct chosen_chunk *out) {
   struct match_options options = {0};
   struct error ignored;
   const bson_t *key;
@@ -52,8 +52,8 @@ static bool same_key(const struct shard_key *k, struct arena *a, const bson_t *x
   return key_compare(bound_key(a, x), bound_key(a, y)) == 0;
 }
 
-enum chunk_lookup chunk_of_bounds(struct arena *a, const struct placement *p, const bson_t *min, const bson_t *max,
-                                  struct chosen_chunk *out) {
+static enum chunk_lookup chunk_of_bounds(struct arena *a, const struct placement *p, const bson_t *min,
+                                         const bson_t *max, struct chosen_chunk *out) {
   const struct shard_key *k = placement_key(p);
   if (!shard_key_is_bound(k, min) || !shard_key_is_bound(k, max)) return LOOKUP_BAD_BOUNDS;
   chunk_of_key(a, p, min, out);

@@ -22,10 +22,6 @@ struct chosen_chunk {
   const bson_t *min, *max;
 };
 
-enum chunk_lookup chunk_of_query(struct arena *a, const struct placement *p, const bson_t *query,
-                                 struct chosen_chunk *out);
-enum chunk_lookup chunk_of_bounds(struct arena *a, const struct placement *p, const bson_t *min, const bson_t *max,
-                                  struct chosen_chunk *out);
 // By whichever was given.
 enum chunk_lookup chunk_of_choice(struct arena *a, const struct placement *p, const struct chunk_choice *c,
                                   struct chosen_chunk *out);

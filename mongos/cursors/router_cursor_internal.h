@@ -81,7 +81,5 @@ void cursor_unregister(struct router_cursor *c);
 // Appends the next batch to *reply; *more: the cursor goes on.
 bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
                          bson_t *reply, bool *more, struct error *err);
-// Puts another id into the cursor of a reply.
-void reply_set_cursor_id(bson_t *reply, int64_t id);
 
 #endif

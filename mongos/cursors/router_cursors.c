@@ -41,7 +41,8 @@ const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory) {
 
 // --- direct cursors ---
 
-void reply_set_cursor_id(bson_t *reply, int64_t id) {
+// Puts another id into the cursor of a reply.
+static void reply_set_cursor_id(bson_t *reply, int64_t id) {
   bson_iter_t it, field;
   if (!bson_iter_init_find(&it, reply, "cursor") || !bson_iter_recurse(&it, &field)) return;
   if (bson_iter_find(&field, "id") && BSON_ITER_HOLDS_INT64(&field)) bson_iter_overwrite_int64(&field, id);

@@ -65,7 +65,6 @@ bool write_execute(struct request *r, const struct write_command *w, struct writ
 bool write_ends_command(const struct request *r, const struct error *err);
 
 void write_result_init(struct write_result *x, struct arena *a);
-void write_result_upserted(struct write_result *x, size_t index, const bson_value_t *id);
 // A second error of the same statement (from another shard) joins the first, unless it says the same.
 void write_result_error(struct write_result *x, size_t index, const struct error *err);
 // Adds a child's successful reply; ops gives the client's number of each of its statements, stmt_ids likewise.

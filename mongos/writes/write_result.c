@@ -14,7 +14,7 @@ void write_result_init(struct write_result *x, struct arena *a) {
   *x = (struct write_result){.arena = a};
 }
 
-void write_result_upserted(struct write_result *x, size_t index, const bson_value_t *id) {
+static void write_result_upserted(struct write_result *x, size_t index, const bson_value_t *id) {
   x->upserted = arena_grow(x->arena, x->upserted, x->n_upserted, &x->cap_upserted, sizeof *x->upserted);
   x->upserted[x->n_upserted].index = index;
   x->upserted[x->n_upserted++].id = value_copy(x->arena, id);

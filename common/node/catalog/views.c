@@ -42,7 +42,9 @@ static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *
   return out.bson;
 }
 
-bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out, struct error *err) {
+// What a view stands for. err ViewDepthLimitExceeded.
+static bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out,
+                         struct error *err) {
   const struct collection *v = store_view(s, ns);
   bson_t collation;
   *out = (struct resolved_view){.ns = arena_strdup(a, ns), .pipeline = arena_bson(a)};

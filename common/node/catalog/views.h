@@ -6,8 +6,6 @@
 #include "common/node/node.h"
 #include "common/query/pipeline/view_query.h"
 
-// What a view stands for. err ViewDepthLimitExceeded.
-bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out, struct error *err);
 // Returns true if `ns` is not a view. Otherwise sets the error that tells a reader how the view resolves (view_error()).
 bool views_redirect(struct arena *a, struct store *s, const char *ns, struct error *err);
 

@@ -263,7 +263,7 @@ static bool is_found_again(struct batch *b, const struct update_statement *s, co
   return found;
 }
 
-enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
+static enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
   struct preparation p;
   enum step step = prepare(b, s, c, NULL, &p, err);
   if (step != STEP_DONE) return step;

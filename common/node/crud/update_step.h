@@ -38,7 +38,6 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
 // An act_on() for struct update_statement.
 enum step update_document(struct batch *b, void *statement, struct collection *c, const struct exec_row *row,
                           struct error *err);
-enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err);
 // A whole statement: find, update, else upsert. A batch_evaluate().
 enum step update_evaluate(struct batch *b, void *statement, struct error *err);
 

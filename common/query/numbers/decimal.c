@@ -161,7 +161,7 @@ bool decimal_is_zero(bson_decimal128_t packed) {
   return d.kind == DECIMAL_FINITE && mpz_sgn(d.coefficient) == 0;
 }
 
-bson_decimal128_t decimal_negate(bson_decimal128_t d) {
+static bson_decimal128_t decimal_negate(bson_decimal128_t d) {
   d.high ^= SIGN;
   return d;
 }

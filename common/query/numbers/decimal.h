@@ -26,7 +26,6 @@ bson_decimal128_t decimal_subtract(bson_decimal128_t a, bson_decimal128_t b);
 bson_decimal128_t decimal_multiply(bson_decimal128_t a, bson_decimal128_t b);
 bson_decimal128_t decimal_divide(bson_decimal128_t a, bson_decimal128_t b);
 bson_decimal128_t decimal_modulo(bson_decimal128_t a, bson_decimal128_t b); // has the sign of a
-bson_decimal128_t decimal_negate(bson_decimal128_t d);
 bson_decimal128_t decimal_abs(bson_decimal128_t d);
 bson_decimal128_t decimal_sqrt(bson_decimal128_t d); // NaN below zero
 

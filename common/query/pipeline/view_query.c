@@ -215,7 +215,8 @@ static bool belongs_to_reply(const char *name) {
   return name[0] == '$' || !strcmp(name, "ok") || !strcmp(name, "operationTime") || !strcmp(name, "readOnly");
 }
 
-void reply_named(const bson_t *from, const char *ns, bson_t *to) {
+// A reply with another `ns` in its cursor.
+static void reply_named(const bson_t *from, const char *ns, bson_t *to) {
   bson_iter_t field;
   for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
     if (belongs_to_reply(bson_iter_key(&it))) continue;

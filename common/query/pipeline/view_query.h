@@ -26,7 +26,5 @@ bool view_command(struct arena *a, const bson_t *command, const struct resolved_
                   struct error *err);
 // What the command answers, from the aggregate's reply: of find and aggregate the cursor under the view's name.
 void view_reply(const bson_t *command, const char *view, const bson_t *aggregated, bson_t *reply);
-// A reply with another `ns` in its cursor.
-void reply_named(const bson_t *from, const char *ns, bson_t *to);
 
 #endif

@@ -126,7 +126,6 @@ size_t update_element_speakers(const struct element_steps *s, const struct updat
 
 // --- operators ---
 const struct update_operator *update_operator_find(const char *name);
-bool update_parse_operators(struct update_parser *p, const bson_t *u);
 bool update_leaf_is_active(const struct update_leaf *l, const struct update_run *r);
 extern const struct update_operator UPDATE_FIELD_OPERATORS[];
 extern const struct update_operator UPDATE_ARRAY_OPERATORS[];

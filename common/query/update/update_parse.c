@@ -45,7 +45,7 @@ static bool parse_operator(struct update_parser *p, const struct update_operator
   return true;
 }
 
-bool update_parse_operators(struct update_parser *p, const bson_t *u) {
+static bool update_parse_operators(struct update_parser *p, const bson_t *u) {
   bson_iter_t it;
   if (!bson_iter_init(&it, u)) return error_set(p->err, ERR_InvalidBSON, "an update is not a document");
   while (bson_iter_next(&it)) {

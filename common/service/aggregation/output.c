@@ -26,7 +26,9 @@ bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n
   return true;
 }
 
-bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err) {
+// A command in the request's session. *reply is in op->arena.
+static bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply,
+                           struct error *err) {
   bson_iter_t it;
   if (doc_get(o->r->body, "lsid", &it)) doc_append_iter(body, NULL, &it);
   return o->by->command(o->r->op, o->r->daemon, db, body, reply, err);

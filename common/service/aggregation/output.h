@@ -21,8 +21,6 @@ bool output_replace(struct pipeline_output *o, struct error *err);
 
 // Gives the next documents, copied into op->arena: as many as go into one command; *n is 0 at the end.
 bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n, struct error *err);
-// A command in the request's session. *reply is in op->arena.
-bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err);
 // Runs a DDL command that prepares the output. Only the time limit of the client's write concern applies to it.
 bool output_define(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err);
 // The same with the request's write concern.

@@ -8,7 +8,7 @@ struct store_file *file_ref(struct store_file *f) {
   return f;
 }
 
-void file_destroy(struct store_file *f) {
+static void file_destroy(struct store_file *f) {
   if (f->forgotten) {
     f->store->n_kept -= f->kept_open;
     db_discard(&f->own_db);

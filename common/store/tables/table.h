@@ -98,8 +98,6 @@ void table_add_index(struct table *t, uint32_t id, const bson_t *spec);
 void table_remove_index(struct table *t, uint32_t id);
 void table_index_ready(struct table *t, uint32_t id); // Also writes all rows that the build has buffered.
 void table_set_shard_key(struct table *t, const bson_t *key);
-// Returns an index in which the documents of a shard key range are adjacent, or NULL.
-struct table_index *table_shard_key_index(const struct table *t);
 
 // table_outdated() returns true if an index is outdated. table_renew() must then rebuild it before any other use.
 bool table_outdated(const struct table *t);

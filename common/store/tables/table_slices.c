@@ -20,7 +20,8 @@ static bool begins_with(const bson_t *pattern, const bson_t *shard_key) {
   return true;
 }
 
-struct table_index *table_shard_key_index(const struct table *t) {
+// Returns an index in which the documents of a shard key range are adjacent, or NULL.
+static struct table_index *table_shard_key_index(const struct table *t) {
   if (bson_empty(t->shard_key)) return NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];

@@ -121,7 +121,9 @@ int32_t first_error_code(const bson_t *reply, const struct error *err) {
 
 // --- aimed losses ---
 
-bool losses_are_aimed(const struct injector *in) {
+// Returns whether the first retryable write and the first commit of each shape lose their replies. On a router, this
+// needs all aimed kinds, so that runs without the later kinds keep their faults.
+static bool losses_are_aimed(const struct injector *in) {
   bool has_schedule = process_tracker->host.fault_kinds == fault_kinds_of_topology(false);
   unsigned aimed = fault_kinds_with(IN_GROUP_AIMED);
   return has_schedule ? (in->kinds & aimed) == aimed : injector_has(in, FAULT_LOST_REPLY);

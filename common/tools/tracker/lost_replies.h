@@ -30,9 +30,6 @@ bool spare_write(const struct request *r);
 // Returns the code of a command's error or of its first write error, or 0.
 int32_t first_error_code(const bson_t *reply, const struct error *err);
 
-// Returns whether the first retryable write and the first commit of each shape lose their replies. On a router, this
-// needs all aimed kinds, so that runs without the later kinds keep their faults.
-bool losses_are_aimed(const struct injector *in);
 // Notes the arrival of a retry in the history.
 void losses_admit(struct injector *in, const struct request *r);
 // Looks at an application's finished request, and returns true if it has replaced the reply. May yield in that case.
