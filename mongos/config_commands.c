@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
@@ -111,19 +112,16 @@ static bool run_remove_shard(struct request *r, bson_t *reply, struct error *err
 }
 
 static bool run_list_shards(struct request *r, bson_t *reply, struct error *err) {
-  bson_t filter, array;
+  bson_t filter;
   if (!body_document(r, "filter", &filter, err)) return false;
   const bson_t **docs;
   size_t n;
   if (!catalog_find(r->op, router_of(r)->config, "shards", &filter, NULL, 0, &docs, &n, err)) return false;
-  bson_append_array_begin(reply, "shards", -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, "shards");
   for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document(&array, key, (int)len, docs[i]);
+    bson_array_add(&array, docs[i]);
   }
-  bson_append_array_end(reply, &array);
+  bson_array_end(reply, &array);
   return true;
 }
 

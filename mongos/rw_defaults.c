@@ -12,7 +12,7 @@
 #include "mongos/routing/forward.h"
 
 static bson_t *find_command(struct arena *a) {
-  bson_t *body = arena_bson(a), part;
+  bson_t *body = arena_bson(a);
   bson_append_utf8(body, "find", -1, "settings", -1);
   BCON_APPEND(body, "filter", "{", "_id", BCON_UTF8("ReadWriteConcernDefaults"), "}");
   bson_append_int32(body, "limit", -1, 1);

@@ -43,8 +43,7 @@ static bool kill_on_shards(struct request *r, struct error *err) {
     size_t members;
     if (!replica_set_parse(a, shards[i].host, &name, &hosts, &members, err)) return false;
     for (size_t k = 0; k < members; k++) {
-      all = arena_grow(a, all, n_all, &cap, sizeof *all);
-      all[n_all++] = hosts[k];
+      ARENA_PUSH(a, all, n_all, cap, hosts[k]);
     }
   }
   bson_t *body = arena_bson(a);

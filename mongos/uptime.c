@@ -19,7 +19,7 @@ enum { UPTIME_PERIOD_MS = 10000, ADD_SHARD_RETRY_MS = 20, ADD_SHARD_LOG_EVERY = 
 // {update: "mongos", updates: [{q: {_id}, u: {$set: ..., $setOnInsert: {created}}, upsert: true}]}
 static bson_t *uptime_command(struct router *rt, struct arena *a) {
   int64_t now = clock_wall_ms();
-  bson_t *body = arena_bson(a), updates, entry, q, u, set, list;
+  bson_t *body = arena_bson(a), updates, entry, u, set, list;
   bson_append_utf8(body, "update", -1, "mongos", -1);
   bson_append_array_begin(body, "updates", -1, &updates);
   bson_append_document_begin(&updates, "0", 1, &entry);

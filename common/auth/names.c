@@ -28,8 +28,7 @@ static void free_seen(void *arg) {
 void names_add(struct names *s, const char *id) {
   if (!s->seen) arena_on_free(s->arena, free_seen, s->seen = map_new());
   if (map_puts(s->seen, id, (void *)id)) return;
-  s->ids = arena_grow(s->arena, s->ids, s->n, &s->cap, sizeof *s->ids);
-  s->ids[s->n++] = id;
+  ARENA_PUSH(s->arena, s->ids, s->n, s->cap, id);
 }
 
 bool names_have(const struct names *s, const char *id) {

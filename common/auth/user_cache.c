@@ -52,9 +52,8 @@ void user_cache_invalidate(struct user_cache *c) {
 }
 
 static const bson_t *roles_variable(struct arena *a, const bson_t *user) {
-  bson_t *all = arena_bson(a), roles, role;
-  bson_iter_t it;
-  for (bool any = doc_doc(user, "inheritedRoles", &roles) && bson_iter_init(&it, &roles); any && bson_iter_next(&it);) {
+  bson_t *all = arena_bson(a), role;
+  for (bson_iter_t it = doc_children(user, "inheritedRoles"); bson_iter_next(&it);) {
     iter_doc(&role, &it);
     const char *name = doc_str(&role, "role", ""), *db = doc_str(&role, "db", "");
     BCON_APPEND(all, bson_iter_key(&it), "{", "_id", BCON_UTF8(arena_printf(a, "%s.%s", db, name)), "role",

@@ -37,6 +37,10 @@ char *arena_vprintf(struct arena *a, const char *fmt, va_list ap)
 // Makes room for one more element in an array of n elements of `size` bytes. Returns `array` if n < *cap, and otherwise
 // a copy with twice the capacity. The old array stays in the arena, so use array_grow() (buf.h) for long-lived arrays.
 void *arena_grow(struct arena *a, void *array, size_t n, size_t *cap, size_t size) __attribute__((returns_nonnull));
+// Appends the last argument to `array`, which grows if necessary, and increments `n`. Evaluates `array` and `n` several
+// times.
+#define ARENA_PUSH(a, array, n, cap, ...)                                                                              \
+  ((array) = arena_grow(a, array, n, &(cap), sizeof *(array)), (void)((array)[(n)++] = (__VA_ARGS__)))
 
 // Registers fn(arg) to run when the arena is freed or reset.
 void arena_on_free(struct arena *a, void (*fn)(void *arg), void *arg);

@@ -64,6 +64,11 @@ void buf_printf(struct buf *b, const char *fmt, ...) {
   va_end(again);
 }
 
+void buf_set(struct buf *b, const void *src, size_t n) {
+  buf_clear(b);
+  buf_add(b, src, n);
+}
+
 void buf_clear(struct buf *b) {
   b->len = 0;
   if (b->data) b->data[0] = 0;

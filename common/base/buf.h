@@ -19,6 +19,7 @@ static inline void buf_add_byte(struct buf *b, uint8_t byte) {
   b->data[b->len++] = byte;
   b->data[b->len] = 0;
 }
+void buf_set(struct buf *b, const void *src, size_t n); // replaces the contents
 void buf_add_u32le(struct buf *b, uint32_t v);
 void buf_add_u64be(struct buf *b, uint64_t v);
 void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -32,5 +33,8 @@ void buf_cleanup(struct buf *b);               // for __attribute__((cleanup(buf
 void *object_new(size_t size);
 // Grows a malloc'd array to at least `need` elements of `size` bytes; returns the (moved) array. New room is zeroed.
 void *array_grow(void *array, size_t *cap, size_t need, size_t size);
+// Works like ARENA_PUSH() (arena.h), but on a malloc'd array.
+#define ARRAY_PUSH(array, n, cap, ...)                                                                                 \
+  ((array) = array_grow(array, &(cap), (n) + 1, sizeof *(array)), (void)((array)[(n)++] = (__VA_ARGS__)))
 
 #endif

@@ -30,19 +30,31 @@ static void trim_utf8(char *s, size_t size) {
   if (n - (start - 1) < want) s[start - 1] = 0;
 }
 
-bool error_set(struct error *err, int32_t code, const char *fmt, ...) {
-  if (!err) return false;
-  va_list ap;
-  va_start(ap, fmt);
+__attribute__((format(printf, 3, 0))) static void fill(struct error *err, int32_t code, const char *fmt, va_list ap) {
+  if (!err) return;
   char text[sizeof err->message]; // the arguments may point into err->message
   (void)vsnprintf(text, sizeof text, fmt, ap);
-  va_end(ap);
   trim_utf8(text, sizeof text);
   memcpy(err->message, text, strlen(text) + 1);
   err->code = code;
   err->unresolved = false;
   err->extra = NULL;
+}
+
+bool error_set(struct error *err, int32_t code, const char *fmt, ...) {
+  va_list ap;
+  va_start(ap, fmt);
+  fill(err, code, fmt, ap);
+  va_end(ap);
   return false;
+}
+
+void *error_null(struct error *err, int32_t code, const char *fmt, ...) {
+  va_list ap;
+  va_start(ap, fmt);
+  fill(err, code, fmt, ap);
+  va_end(ap);
+  return NULL;
 }
 
 bool error_prefix(struct error *err, const char *fmt, ...) {

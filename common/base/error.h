@@ -31,6 +31,8 @@ const char *error_code_name(int32_t code, char buf[24]);
 // Fills *err, resets its other fields, and returns false, so callers can write `return error_set(...)`. err may be
 // NULL. The attribute `cold` makes the compiler move error paths away from the code that successful requests run.
 bool error_set(struct error *err, int32_t code, const char *fmt, ...) __attribute__((cold, format(printf, 3, 4)));
+// Works like error_set(), but returns NULL, for functions that return a pointer.
+void *error_null(struct error *err, int32_t code, const char *fmt, ...) __attribute__((cold, format(printf, 3, 4)));
 
 // Prepends "context :: caused by :: " to the message, as MongoDB does. Returns false.
 bool error_prefix(struct error *err, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));

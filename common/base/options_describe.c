@@ -69,8 +69,7 @@ static void add_setting(struct description *d, const char *key, const char *text
   if (strcasestr(key, "password") || !is_utf8(key) || !is_utf8(text)) return;
   for (size_t i = sizeof types / sizeof *types; i--;)
     if (!fnmatch(types[i].keys, key, FNM_EXTMATCH)) type = types[i].type;
-  d->all = arena_grow(d->arena, d->all, d->n, &d->cap, sizeof *d->all);
-  d->all[d->n++] = (struct described){key, text, type};
+  ARENA_PUSH(d->arena, d->all, d->n, d->cap, (struct described){key, text, type});
 }
 
 static void add_equivalent(struct description *d, const struct option *opt, const char *text) {

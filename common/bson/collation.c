@@ -148,10 +148,8 @@ static bool check_together(const UCollator *c, const bson_t *spec, struct arena 
 static UCollator *open_collator(struct arena *a, const char *locale, const bson_t *spec, bool *substitute,
                                 struct error *err) {
   UErrorCode status = U_ZERO_ERROR;
-  if (!*locale) {
-    error_set(err, ERR_BadValue, "Field 'locale' cannot be the empty string in: %s", doc_text(a, spec));
-    return NULL;
-  }
+  if (!*locale)
+    return error_null(err, ERR_BadValue, "Field 'locale' cannot be the empty string in: %s", doc_text(a, spec));
   UCollator *c = ucol_open(locale, &status);
   if (c) arena_on_free(a, close_collator, c);
   const char *found = U_SUCCESS(status) ? ucol_getLocaleByType(c, ULOC_VALID_LOCALE, &status) : NULL;
@@ -163,9 +161,8 @@ static UCollator *open_collator(struct arena *a, const char *locale, const bson_
     if (!c && (c = ucol_open("", &status))) arena_on_free(a, close_collator, c);
     if (c) return c;
   }
-  error_set(err, ERR_BadValue, "Field 'locale' is invalid in: %s%s", doc_text(a, spec),
-            known ? arena_printf(a, ". Did you mean '%s'?", found) : "");
-  return NULL;
+  return error_null(err, ERR_BadValue, "Field 'locale' is invalid in: %s%s", doc_text(a, spec),
+                    known ? arena_printf(a, ". Did you mean '%s'?", found) : "");
 }
 
 // MAX_MARKS is part of the version, because it changes sort keys.

@@ -20,10 +20,10 @@ bool doc_has(const bson_t *doc, const char *name) {
   return doc_value(doc, name, &v);
 }
 
-// libbson's iterators that failed to initialize are all zero, and bson_iter_next() finds nothing in them.
+// An iterator that is all zero has no elements. libbson also leaves one behind when it fails to initialize it.
 bson_iter_t doc_iter(const bson_t *doc) {
-  bson_iter_t it = doc_iter(doc);
-  return it;
+  bson_iter_t it;
+  return doc && bson_iter_init(&it, doc) ? it : (bson_iter_t){0};
 }
 
 bson_iter_t value_elements(const bson_value_t *v) {
@@ -39,16 +39,20 @@ bson_iter_t iter_children(const bson_iter_t *it) {
 
 bson_iter_t doc_children(const bson_t *doc, const char *name) {
   bson_iter_t it;
-  return doc_get(doc, name, &it) ? iter_children(&it) : (bson_iter_t){0};
+  return doc && doc_get(doc, name, &it) ? iter_children(&it) : (bson_iter_t){0};
 }
 
 size_t value_count(const bson_value_t *v) {
   return bson_count_keys(VALUE_DOC(v));
 }
 
+bool doc_first(const bson_t *doc, bson_iter_t *it) {
+  return bson_iter_init(it, doc) && bson_iter_next(it);
+}
+
 const char *doc_first_key(const bson_t *doc) {
-  bson_iter_t it = doc_iter(doc);
-  return bson_iter_next(&it) ? bson_iter_key(&it) : "";
+  bson_iter_t it;
+  return doc_first(doc, &it) ? bson_iter_key(&it) : "";
 }
 
 bool iter_is_number(const bson_iter_t *it) {
@@ -354,6 +358,11 @@ void doc_append_iter(bson_t *doc, const char *name, const bson_iter_t *it) {
   bson_t array;
   iter_doc(&array, it);
   doc_append_array(doc, name, &array);
+}
+
+void doc_append_field(bson_t *doc, const char *name, const bson_t *from, const char *field) {
+  bson_iter_t it;
+  if (doc_get(from, field, &it)) doc_append_iter(doc, name, &it);
 }
 
 bson_t *doc_of_str(struct arena *a, const char *name, const char *s) {

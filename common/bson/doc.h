@@ -46,12 +46,14 @@ bool doc_value(const bson_t *doc, const char *name, bson_value_t *out);
 bool doc_has(const bson_t *doc, const char *name);
 // Returns the name of the first field, such as a command's name, or "" if the document is empty.
 const char *doc_first_key(const bson_t *doc);
+bool doc_first(const bson_t *doc, bson_iter_t *it); // false: the document is empty
 
 // Return an iterator that stands before the first element:
 //
 //   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) use(bson_iter_key(&it));
 //
-// iter_children() and doc_children() enter an embedded document or array. Any other value has no elements.
+// iter_children() and doc_children() enter an embedded document or array. Any other value has no elements, and
+// neither has a `doc` that is NULL.
 bson_iter_t doc_iter(const bson_t *doc);
 bson_iter_t value_elements(const bson_value_t *v); // v must be a document or an array
 bson_iter_t iter_children(const bson_iter_t *it);
@@ -110,6 +112,8 @@ void doc_append_ts(bson_t *doc, const char *name, uint64_t ts);
 void doc_append_value(bson_t *doc, const char *name, const bson_value_t *v);
 void doc_append_array(bson_t *doc, const char *name, const bson_t *array);
 void doc_append_iter(bson_t *doc, const char *name, const bson_iter_t *it); // name NULL: the element's own
+// Appends the field `field` of `from` under the name `name`, or under its own if that is NULL. Skips a missing field.
+void doc_append_field(bson_t *doc, const char *name, const bson_t *from, const char *field);
 
 // --- new documents; the arena owns them, and the caller can append more fields ---
 

@@ -33,14 +33,11 @@ static void add_value(struct buf *b, const bson_value_t *v);
 
 static void add_fields(struct buf *b, const uint8_t *data, uint32_t len) {
   const bson_t *doc = DOC_VIEW(data, len);
-  bson_iter_t it;
-  if (bson_iter_init(&it, doc)) {
-    while (bson_iter_next(&it)) {
-      const bson_value_t *v = bson_iter_value(&it);
-      buf_add_u32le(b, (uint32_t)value_canonical_type(v->value_type));
-      buf_add(b, bson_iter_key(&it), strlen(bson_iter_key(&it)) + 1);
-      add_value(b, v);
-    }
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
+    const bson_value_t *v = bson_iter_value(&it);
+    buf_add_u32le(b, (uint32_t)value_canonical_type(v->value_type));
+    buf_add(b, bson_iter_key(&it), strlen(bson_iter_key(&it)) + 1);
+    add_value(b, v);
   }
   buf_add_u32le(b, 0);
 }

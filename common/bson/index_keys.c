@@ -74,8 +74,7 @@ bool index_keys_add(struct arena *a, struct index_keys *to, const struct buf *ke
   if (to->bytes > INDEX_KEYS_MAX_BYTES && !to->unlimited)
     return error_set(err, ERR_CannotBuildIndexKeys, "The keys of the document in one index exceed the limit of %d MB",
                      INDEX_KEYS_MAX_BYTES >> 20);
-  to->keys = arena_grow(a, to->keys, to->n, &to->cap, sizeof *to->keys);
-  to->keys[to->n++] = key_copy(a, key);
+  ARENA_PUSH(a, to->keys, to->n, to->cap, key_copy(a, key));
   return true;
 }
 

@@ -88,15 +88,12 @@ static void append_u32(struct buf *to, uint32_t n) {
 
 static void append_fields(const struct collation *c, struct buf *to, const uint8_t *data, uint32_t len, bool names) {
   const bson_t *doc = DOC_VIEW(data, len);
-  bson_iter_t it;
-  if (bson_iter_init(&it, doc)) {
-    while (bson_iter_next(&it)) {
-      if (names) {
-        buf_add_byte(to, type_byte(bson_iter_type(&it)));
-        buf_add(to, bson_iter_key(&it), strlen(bson_iter_key(&it)) + 1);
-      }
-      append_value(c, to, bson_iter_value(&it));
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
+    if (names) {
+      buf_add_byte(to, type_byte(bson_iter_type(&it)));
+      buf_add(to, bson_iter_key(&it), strlen(bson_iter_key(&it)) + 1);
     }
+    append_value(c, to, bson_iter_value(&it));
   }
   buf_add_byte(to, 0);
 }
@@ -158,10 +155,9 @@ void key_append(struct buf *to, const bson_value_t *v, bool descending) {
 }
 
 void key_append_doc(struct buf *to, const bson_t *doc, const bson_t *pattern) {
-  bson_iter_t it, p;
+  bson_iter_t p;
   bool directed = pattern && bson_iter_init(&p, pattern);
-  if (!bson_iter_init(&it, doc)) return;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     bool descending = directed && bson_iter_next(&p) && iter_is_number(&p) && iter_i64(&p) < 0;
     key_append(to, bson_iter_value(&it), descending);
   }

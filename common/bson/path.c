@@ -96,8 +96,7 @@ static bool each_in_array(const bson_t *array, const char *path, bool (*fn)(void
     const bson_t *inner = ITER_DOC(&it);
     return BSON_ITER_HOLDS_ARRAY(&it) ? each_in_array(inner, rest, fn, ctx) : each_in_document(inner, rest, fn, ctx);
   }
-  if (!bson_iter_init(&it, array)) return true;
-  while (bson_iter_next(&it)) {
+  for (it = doc_iter(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
     const bson_t *inner = ITER_DOC(&it);
     if (!each_in_document(inner, path, fn, ctx)) return false;

@@ -80,8 +80,7 @@ void record_ring_add(struct record_ring *ring, int64_t now_us, uint64_t key, con
     ring->evicted += 1 + omitted_by(ring, victim);
     remove_record(ring, victim);
   }
-  ring->records = array_grow(ring->records, &ring->capacity, ring->n + 1, sizeof *ring->records);
-  ring->records[ring->n++] = record;
+  ARRAY_PUSH(ring->records, ring->n, ring->capacity, record);
 }
 
 static void append_record(const struct record_ring *ring, struct bson_array *list, const struct ring_record *record) {

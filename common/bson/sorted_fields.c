@@ -35,8 +35,7 @@ static bool sort_value(const struct sorting *s, const struct field *f, uint8_t *
   size_t n = 0, cap = 0;
   for (struct elements e = elements_in(f->at + f->value, f->len - f->value); elements_next(&e);) {
     if (!budget_spend(s->budget, 1, s->err)) return false;
-    fields = arena_grow(s->arena, fields, n, &cap, sizeof *fields);
-    fields[n++] = field_of(&e);
+    ARENA_PUSH(s->arena, fields, n, cap, field_of(&e));
   }
   if (*f->at == BSON_TYPE_DOCUMENT && !budget_sort(s->budget, fields, n, sizeof *fields, compare_names, s->err))
     return false;

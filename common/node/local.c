@@ -269,15 +269,10 @@ static struct spot *take_spot(struct node *n, struct write *w, const char *ns, c
   use_reserved(n, w);
   struct spot *s = known_spot(n, ns, id);
   if (s) return s;
-  if (!repl_in_office(n->repl)) {
-    error_set(err, ERR_NotWritablePrimary, "not primary");
-    return NULL;
-  }
+  if (!repl_in_office(n->repl)) return error_null(err, ERR_NotWritablePrimary, "not primary");
   struct spot probe = {.ns = ns, .id = *id};
-  if (!lock_spot(n, w, &probe)) {
-    error_set(err, ERR_WriteConflict, "another write changes this document of %s", ns);
-    return NULL;
-  }
+  if (!lock_spot(n, w, &probe))
+    return error_null(err, ERR_WriteConflict, "another write changes this document of %s", ns);
   s = remember_spot(n, ns, id);
   s->there = probe.there;
   s->file = probe.file;

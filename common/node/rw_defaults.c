@@ -29,9 +29,7 @@ static bool refuse_on_shard(struct request *r, struct error *err) {
 // --- setting ---
 
 static bool check_read_default(const bson_t *concern, struct error *err) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, concern)) return true;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(concern); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "level") != 0)
       return error_set(err, ERR_BadValue, "The default read concern must have only the field 'level', not '%s'",
                        bson_iter_key(&it));
@@ -104,7 +102,6 @@ bool set_rw_defaults_run(struct request *r, bson_t *reply, struct error *err) {
 
 void rw_defaults_append(const struct node *n, const bson_t *doc, bson_t *reply) {
   bson_t part;
-  bson_iter_t it;
   bool read = doc_doc(doc, "defaultReadConcern", &part);
   if (read)
     BSON_APPEND_DOCUMENT(reply, "defaultReadConcern", &part);
@@ -125,8 +122,8 @@ void rw_defaults_append(const struct node *n, const bson_t *doc, bson_t *reply) 
     BSON_APPEND_INT32(&part, "wtimeout", 0);
     bson_append_document_end(reply, &part);
   }
-  if (doc_get(doc, "updateOpTime", &it)) doc_append_iter(reply, NULL, &it);
-  if (doc_get(doc, "updateWallClockTime", &it)) doc_append_iter(reply, NULL, &it);
+  doc_append_field(reply, NULL, doc, "updateOpTime");
+  doc_append_field(reply, NULL, doc, "updateWallClockTime");
   BSON_APPEND_UTF8(reply, "defaultWriteConcernSource", write ? "global" : "implicit");
   BSON_APPEND_UTF8(reply, "defaultReadConcernSource", read ? "global" : "implicit");
   BSON_APPEND_DATE_TIME(reply, "localUpdateWallClockTime", clock_wall_ms());

@@ -381,20 +381,17 @@ struct projection *projection_parse(struct arena *a, const bson_t *spec, bool fi
   p.options = o;
   p.out->match = m;
   if (!parse_fields(&p, err)) return NULL;
-  if (p.elem_match && p.out->positional) {
-    error_set(err, 31255, "Cannot specify positional operator and $elemMatch.");
-    return NULL;
-  }
+  if (p.elem_match && p.out->positional)
+    return error_null(err, 31255, "Cannot specify positional operator and $elemMatch.");
   return p.out;
 }
 
 struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,
                                           struct error *err) {
   struct parser p = parser_new(a, spec, vars, err);
-  if (bson_empty(spec)) {
-    error_set(err, 51272, "Invalid $project :: caused by :: projection specification must have at least one field");
-    return NULL;
-  }
+  if (bson_empty(spec))
+    return error_null(err, 51272,
+                      "Invalid $project :: caused by :: projection specification must have at least one field");
   return parse_fields(&p, err) ? p.out : NULL;
 }
 
@@ -418,20 +415,16 @@ struct projection *projection_parse_unset(struct arena *a, const bson_value_t *s
     if (!add_unset(fields, spec, err)) return NULL;
   } else if (value_is_array(spec)) {
     for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
-      if (!BSON_ITER_HOLDS_UTF8(&it)) {
-        error_set(err, 31120, "$unset specification must be a string or an array containing only string values");
-        return NULL;
-      }
+      if (!BSON_ITER_HOLDS_UTF8(&it))
+        return error_null(err, 31120,
+                          "$unset specification must be a string or an array containing only string values");
       if (!add_unset(fields, bson_iter_value(&it), err)) return NULL;
     }
   } else {
-    error_set(err, 31002, "$unset specification must be a string or an array");
-    return NULL;
+    return error_null(err, 31002, "$unset specification must be a string or an array");
   }
-  if (bson_empty(fields)) {
-    error_set(err, 31119, "$unset specification must be a string or an array with at least one field");
-    return NULL;
-  }
+  if (bson_empty(fields))
+    return error_null(err, 31119, "$unset specification must be a string or an array with at least one field");
   struct parser p = parser_new(a, fields, vars, err);
   return parse_fields(&p, err) ? p.out : NULL;
 }

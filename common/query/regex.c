@@ -92,18 +92,15 @@ struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, co
   uint32_t flags = 0;
   if (!parse_options(options, &flags, err) || !memory_check(err)) return NULL;
   int code = 0;
-  if (len > MAX_PATTERN_BYTES) {
-    error_set(err, 51091,
-              "Regular expression is invalid: pattern string is longer than the limit set by the application");
-    return NULL;
-  }
+  if (len > MAX_PATTERN_BYTES)
+    return error_null(err, 51091,
+                      "Regular expression is invalid: pattern string is longer than the limit set by the application");
   pcre2_code *compiled = compile(pattern, len, flags, &code);
   budget_owe(len);
   if (!compiled) {
     char text[128];
     pcre2_get_error_message(code, (PCRE2_UCHAR *)text, sizeof text);
-    error_set(err, 51091, "Regular expression is invalid: %s", text);
-    return NULL;
+    return error_null(err, 51091, "Regular expression is invalid: %s", text);
   }
   struct regex *r = arena_zalloc(a, sizeof *r);
   *r = (struct regex){.pattern = arena_strndup(a, pattern, len), .len = len, .flags = flags, .code = compiled};

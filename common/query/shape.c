@@ -224,7 +224,7 @@ void shape_of_command(struct arena *a, const char *db, const bson_t *command, bs
                 {"singleBatch", verbatim},  {"pipeline", pipeline},  {"allowDiskUse", verbatim},
                 {"tailable", verbatim},     {"awaitData", verbatim}};
   bson_iter_t it;
-  if (!bson_iter_init(&it, command) || !bson_iter_next(&it)) return;
+  if (!doc_first(command, &it)) return;
   const char *coll = BSON_ITER_HOLDS_UTF8(&it) ? text_of(&it) : "$cmd.aggregate";
   BCON_APPEND(out, "cmdNs", "{", "db", BCON_UTF8(db), "coll", BCON_UTF8(coll), "}", "command",
               BCON_UTF8(bson_iter_key(&it)));

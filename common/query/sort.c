@@ -42,10 +42,8 @@ struct sort *sort_parse(struct arena *a, const bson_t *spec, struct error *err) 
   struct sort *s = arena_zalloc(a, sizeof *s);
   s->pattern = doc_copy(a, spec);
   size_t n = bson_count_keys(spec);
-  if (n > SORT_MAX_FIELDS) {
-    error_set(err, 13103, "too many keys in sort pattern: at most %d are allowed", SORT_MAX_FIELDS);
-    return NULL;
-  }
+  if (n > SORT_MAX_FIELDS)
+    return error_null(err, 13103, "too many keys in sort pattern: at most %d are allowed", SORT_MAX_FIELDS);
   s->fields = arena_alloc(a, n * sizeof *s->fields);
   bson_iter_t it;
   if (!bson_iter_init(&it, s->pattern)) return s;

@@ -88,10 +88,7 @@ bool transform_is_stage(const char *name) {
 struct transform *transform_parse(struct arena *a, const char *stage, const bson_value_t *spec, struct variables *vars,
                                   struct error *err) {
   size_t i = find_stage(stage);
-  if (i == STAGE_COUNT) {
-    error_set(err, 40324, "Unrecognized pipeline stage name: '%s'", stage);
-    return NULL;
-  }
+  if (i == STAGE_COUNT) return error_null(err, 40324, "Unrecognized pipeline stage name: '%s'", stage);
   struct transform *t = arena_zalloc(a, sizeof *t);
   t->stage = STAGES[i].name;
   return STAGES[i].parse(a, t, spec, vars, err) ? t : NULL;

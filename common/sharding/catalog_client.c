@@ -43,8 +43,7 @@ struct list {
 
 static bool keep(void *ctx, const bson_t *doc, struct error *err) {
   struct list *l = ctx;
-  l->docs = arena_grow(l->arena, l->docs, l->n, &l->cap, sizeof *l->docs);
-  l->docs[l->n++] = doc_copy(l->arena, doc);
+  ARENA_PUSH(l->arena, l->docs, l->n, l->cap, doc_copy(l->arena, doc));
   return true;
 }
 

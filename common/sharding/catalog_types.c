@@ -2,6 +2,7 @@
 #include "common/sharding/catalog_types.h"
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/query/buckets.h"
 #include "common/sharding/shard_key.h"
 
@@ -204,18 +205,14 @@ bool chunk_type_parse(struct arena *a, const bson_t *doc, struct chunk_type *out
 }
 
 static void append_history(bson_t *d, const struct chunk_type *t) {
-  bson_t array, entry;
-  char buf[16];
-  bson_append_array_begin(d, "history", -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(d, "history");
   for (size_t i = 0; i < t->n_history; i++) {
-    const char *index;
-    size_t len = bson_uint32_to_string((uint32_t)i, &index, buf, sizeof buf);
-    bson_append_document_begin(&array, index, (int)len, &entry);
-    doc_append_ts(&entry, "validAfter", t->history[i].valid_after);
-    append_str(&entry, "shard", t->history[i].shard);
-    bson_append_document_end(&array, &entry);
+    bson_t *entry = BSON_ARRAY_BEGIN_DOC(&array);
+    doc_append_ts(entry, "validAfter", t->history[i].valid_after);
+    append_str(entry, "shard", t->history[i].shard);
+    bson_array_end_doc(&array, entry);
   }
-  bson_append_array_end(d, &array);
+  bson_array_end(d, &array);
 }
 
 const bson_t *chunk_type_doc(struct arena *a, const struct chunk_type *t) {

@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/sharding/catalog_client.h"
 
 enum { LOG_CHANGE_TIMEOUT_MS = 15000 };
@@ -46,16 +47,13 @@ const bson_t *changelog_row(struct arena *a, const char *server, const char *sha
 
 void catalog_log_rows(struct operation *op, struct replica_set *config, const char *collection,
                       const bson_t *const *rows, size_t n) {
-  bson_t *insert = arena_bson(op->arena), docs;
+  bson_t *insert = arena_bson(op->arena);
   bson_append_utf8(insert, "insert", -1, collection, -1);
-  bson_append_array_begin(insert, "documents", -1, &docs);
+  struct bson_array docs = BSON_ARRAY_BEGIN(insert, "documents");
   for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *index;
-    bson_uint32_to_string((uint32_t)i, &index, text, sizeof text);
-    bson_append_document(&docs, index, -1, rows[i]);
+    bson_array_add(&docs, rows[i]);
   }
-  bson_append_array_end(insert, &docs);
+  bson_array_end(insert, &docs);
   bson_append_bool(insert, "ordered", -1, false);
   append_majority(insert);
   struct error err = {0};

@@ -36,8 +36,8 @@ static struct chunk_map *undo(const struct chunk_map *m, const bson_t *move, str
   struct chunk range = {.shard = doc_str(move, "from", NULL), .major = 1};
   if (!range.shard || !read_bound(m, a, move, "min", &range.min_doc) ||
       !read_bound(m, a, move, "max", &range.max_doc)) {
-    error_set(err, ERR_IncompatibleShardingMetadata, "The move %s does not fit the routing table", doc_text(a, move));
-    return NULL;
+    return error_null(err, ERR_IncompatibleShardingMetadata, "The move %s does not fit the routing table",
+                      doc_text(a, move));
   }
   range.min = bound_key(a, range.min_doc);
   range.max = bound_key(a, range.max_doc);

@@ -13,8 +13,7 @@ struct list {
 };
 
 static void add(struct list *l, const bson_t *min, const bson_t *max, const char *shard) {
-  l->chunks = arena_grow(l->arena, l->chunks, l->n, &l->cap, sizeof *l->chunks);
-  l->chunks[l->n++] = (struct initial_chunk){min, max, shard};
+  ARENA_PUSH(l->arena, l->chunks, l->n, l->cap, (struct initial_chunk){min, max, shard});
 }
 
 void hashed_split_points(size_t n, int64_t *points) {

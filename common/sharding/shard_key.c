@@ -199,8 +199,7 @@ bool shard_key_keeps_unique(const struct shard_key *k, const bson_t *index_key) 
 }
 
 bool shard_key_allows_unique(const struct shard_key *k, const bson_t *index_key) {
-  bson_iter_t it;
-  bool by_id = bson_iter_init(&it, index_key) && bson_iter_next(&it) && strcmp(bson_iter_key(&it), "_id") == 0;
+  bool by_id = strcmp(doc_first_key(index_key), "_id") == 0;
   return by_id || shard_key_keeps_unique(k, index_key);
 }
 

@@ -122,8 +122,7 @@ static struct buf *begin_document(struct change_list *l, enum change_kind kind, 
 
 static bool is_id_only(const bson_t *key) {
   bson_iter_t it;
-  return !bson_iter_init(&it, key) || !bson_iter_next(&it) ||
-         (strcmp(bson_iter_key(&it), "_id") == 0 && !bson_iter_next(&it));
+  return !doc_first(key, &it) || (strcmp(bson_iter_key(&it), "_id") == 0 && !bson_iter_next(&it));
 }
 
 // Readers of the log find the collection by its name, also when it has another one since, or is gone. One without a

@@ -17,8 +17,7 @@ struct fields {
 
 static void add_field(void *ctx, const char *path) {
   struct fields *f = ctx;
-  f->paths = arena_grow(f->arena, f->paths, f->n, &f->capacity, sizeof *f->paths);
-  f->paths[f->n++] = arena_strdup(f->arena, path);
+  ARENA_PUSH(f->arena, f->paths, f->n, f->capacity, arena_strdup(f->arena, path));
 }
 
 static void add_all_fields(struct fields *f, const bson_t *shape) {

@@ -47,9 +47,8 @@ bool key_is_mutable(int64_t changes, int64_t restricting) {
 
 bool key_allows_index(const struct shard_key *key, const bson_t *spec) {
   bson_t pattern;
-  bson_iter_t first;
   if (!doc_bool(spec, "unique", false) || !doc_doc(spec, "key", &pattern)) return true;
-  bool is_by_id = bson_iter_init(&first, &pattern) && bson_iter_next(&first) && !strcmp(bson_iter_key(&first), "_id");
+  bool is_by_id = !strcmp(doc_first_key(&pattern), "_id");
   return shard_key_allows_unique(key, &pattern) && (is_by_id || !is_collated(spec, NULL));
 }
 

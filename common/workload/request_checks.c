@@ -151,7 +151,7 @@ static const bson_t *usable_fields(struct arena *a, const bson_t *indexes, const
   bson_iter_t first;
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     iter_doc(&spec, &it);
-    if (!doc_doc(&spec, "key", &key) || !bson_iter_init(&first, &key) || !bson_iter_next(&first)) continue;
+    if (!doc_doc(&spec, "key", &key) || !doc_first(&key, &first)) continue;
     if (always_constrains(filter, bson_iter_key(&first)))
       bson_concat(fields, &key);
     else
@@ -190,8 +190,7 @@ static bool check_branches(const struct subject *x, const struct statement *s, c
 static bool check_text_in_or(const struct subject *x, const struct statement *s, const bson_t *filter,
                              struct error *err) {
   bson_t list;
-  bson_iter_t it;
-  for (bool more = doc_doc(filter, "$and", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(filter, "$and"); bson_iter_next(&it);) {
     const bson_t *condition = ITER_DOC(&it);
     if (filter_has_operator(condition, "$text")) return check_text_in_or(x, s, condition, err);
   }

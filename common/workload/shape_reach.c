@@ -109,8 +109,7 @@ static bool only_tests_existence(const bson_iter_t *it) {
   bson_iter_t only;
   if (name[0] == '$' && strcmp(name, "$not") != 0 && strcmp(name, "$nor") != 0) return !strcmp(name, "$exists");
   const bson_t *inner = ITER_DOC(it);
-  return bson_count_keys(inner) == 1 && bson_iter_init(&only, inner) && bson_iter_next(&only) &&
-         only_tests_existence(&only);
+  return bson_count_keys(inner) == 1 && doc_first(inner, &only) && only_tests_existence(&only);
 }
 
 // Returns whether the condition is $alwaysFalse, or requires a value from an empty list.
@@ -295,7 +294,7 @@ static bool required_value(bson_iter_t *condition, bson_value_t *out) {
   bson_iter_t first;
   const bson_t *operators = ITER_DOC(condition);
   if (BSON_ITER_HOLDS_ARRAY(condition) || BSON_ITER_HOLDS_REGEX(condition)) return false;
-  if (!bson_iter_init(&first, operators) || !bson_iter_next(&first) || bson_iter_key(&first)[0] != '$') {
+  if (!doc_first(operators, &first) || bson_iter_key(&first)[0] != '$') {
     *out = *bson_iter_value(condition);
     return true;
   }

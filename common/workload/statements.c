@@ -96,8 +96,7 @@ struct leading_filter {
 };
 
 static void mark_changed(struct leading_filter *f, const char *path) {
-  f->changed = arena_grow(f->arena, f->changed, f->n_changed, &f->capacity, sizeof *f->changed);
-  f->changed[f->n_changed++] = arena_strndup(f->arena, path, strcspn(path, "."));
+  ARENA_PUSH(f->arena, f->changed, f->n_changed, f->capacity, arena_strndup(f->arena, path, strcspn(path, ".")));
 }
 
 static bool depends_on_changed(const struct leading_filter *f, const bson_iter_t *condition) {

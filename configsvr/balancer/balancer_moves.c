@@ -71,7 +71,7 @@ static bool find_split_point(struct operation *op, struct balancer_term *term, c
   const char *db = arena_strndup(op->arena, ns, (size_t)(dot - ns));
   if (!view_shard_call(op, term, m->from, db, body, VIEW_CALL_TIMEOUT_MS, &reply, err)) return false;
   bson_iter_t it;
-  if (!doc_doc(reply, "splitKeys", &keys) || !bson_iter_init(&it, &keys) || !bson_iter_next(&it)) return true;
+  if (!doc_doc(reply, "splitKeys", &keys) || !doc_first(&keys, &it)) return true;
   const bson_t *first = ITER_DOC(&it);
   *key = doc_copy(op->arena, first);
   return true;

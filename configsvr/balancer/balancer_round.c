@@ -257,7 +257,7 @@ static bool run_migrations(struct round *r, struct error *err) {
 
 static void record_round(struct round *r, const struct error *failure) {
   if (!failure && r->n == 0) return; // idle rounds are not recorded
-  bson_t *d = arena_bson(r->op->arena), times;
+  bson_t *d = arena_bson(r->op->arena);
   bson_append_int32(d, "executionTimeMillis", -1, (int32_t)(clock_mono_ms() - r->began_ms));
   bson_append_bool(d, "errorOccurred", -1, failure != NULL);
   if (failure) {

@@ -11,6 +11,7 @@
 
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/catalog/move_history.h"
 #include "configsvr/commands.h"
@@ -189,18 +190,14 @@ static bool request_version(struct request *r, const bson_t *in, const char *fie
 
 // Appends {previousVersion, collection, chunks}, with the documents that the catalog now contains.
 static void append_changed(struct arena *a, const struct migration *m, bson_t *reply) {
-  bson_t chunks;
   if (!m->n_changed) return;
   chunk_version_append(reply, "previousVersion", &m->previous);
   BSON_APPEND_DOCUMENT(reply, "collection", collection_type_doc(a, &m->row));
-  BSON_APPEND_ARRAY_BEGIN(reply, "chunks", &chunks);
+  struct bson_array chunks = BSON_ARRAY_BEGIN(reply, "chunks");
   for (size_t i = 0; i < m->n_changed; i++) {
-    char name[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, name, sizeof name);
-    BSON_APPEND_DOCUMENT(&chunks, key, chunk_type_doc(a, &m->changed[i]));
+    bson_array_add(&chunks, chunk_type_doc(a, &m->changed[i]));
   }
-  bson_append_array_end(reply, &chunks);
+  bson_array_end(reply, &chunks);
 }
 
 bool config_commit_chunk_migration(struct request *r, bson_t *reply, struct error *err) {

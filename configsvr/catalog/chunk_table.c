@@ -122,8 +122,7 @@ static size_t collect(struct walk w, size_t limit, struct chunk_type **out) {
   size_t n = 0, cap = 0;
   struct chunk_type chunk, *list = NULL;
   while (n < limit && walk_next(&w, &chunk)) {
-    list = arena_grow(w.arena, list, n, &cap, sizeof *list);
-    list[n++] = chunk;
+    ARENA_PUSH(w.arena, list, n, cap, chunk);
   }
   walk_end(&w);
   *out = list;

@@ -147,7 +147,7 @@ static bool ask_for_undecided(struct request *r, struct removal *x, struct error
   if (!catalog_read_shards(config_of(r), r->op->arena, &all, &n, err)) return false;
   for (size_t i = 0; i < n && x->decided; i++) {
     if (strcmp(all[i].name, x->shard) == 0) continue;
-    bson_t *count = arena_bson(r->op->arena), query;
+    bson_t *count = arena_bson(r->op->arena);
     bson_append_utf8(count, "count", -1, "preparedTransactions", -1);
     BCON_APPEND(count, "query", "{", "coordinator", BCON_UTF8(x->shard), "}");
     const bson_t *reply;

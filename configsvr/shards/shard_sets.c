@@ -14,10 +14,7 @@ void shard_sets_free(struct config_server *cs) {
 
 struct replica_set *shard_set(struct operation *op, struct config_server *cs, const char *shard, struct error *err) {
   struct shard_type s;
-  if (!cs->shard_sets) {
-    error_set(err, ERR_ShutdownInProgress, "The config server is shutting down");
-    return NULL;
-  }
+  if (!cs->shard_sets) return error_null(err, ERR_ShutdownInProgress, "The config server is shutting down");
   if (!catalog_need_shard(cs, op->arena, shard, &s, err)) return NULL;
   replica_sets_reseed(cs->shard_sets, s.name, s.host);
   return replica_sets_get(cs->shard_sets, cs->loop, cs->node.remotes, s.name, s.host, s.topology_time, err);

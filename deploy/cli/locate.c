@@ -105,9 +105,8 @@ const char *selected_folder(struct error *err) {
 
 const char *running_cluster(struct error *err) {
   if (!selected_folder(err) || folder_in_use(selected.folder)) return selected.folder;
-  (void)error_set(err, ERR_NonExistentPath, "No cluster runs in %s.%s", selected.folder,
-                  strcmp(selected.folder, DEFAULT_FOLDER) ? "" : " Select another one with --data DIR or --port N.");
-  return NULL;
+  return error_null(err, ERR_NonExistentPath, "No cluster runs in %s.%s", selected.folder,
+                    strcmp(selected.folder, DEFAULT_FOLDER) ? "" : " Select another one with --data DIR or --port N.");
 }
 
 // --- clusters without a launcher ---

@@ -49,18 +49,14 @@ const bson_t *primary_command(struct arena *a, const struct uri *uri, const bson
     if (reply || !(error_is_not_primary(err->code) || err->code == ERR_CommandNotFound)) return reply;
     const bson_t *hello = direct_command(a, &next, false, question, &ignored);
     if (!hello || !doc_has(hello, "setName")) return NULL;
-    if (err->code == ERR_CommandNotFound) {
-      (void)error_set(
+    if (err->code == ERR_CommandNotFound)
+      return error_null(
           err, ERR_CommandNotFound,
           "This command needs the router of a sharded cluster, but the address belongs to the replica set %s.",
           doc_str(hello, "setName", ""));
-      return NULL;
-    }
-    if (attempt > 1 && clock_mono_ms() > until_ms) {
-      (void)error_set(err, ERR_NotWritablePrimary, "%s has no primary that can be reached through this address.",
-                      doc_str(hello, "setName", ""));
-      return NULL;
-    }
+    if (attempt > 1 && clock_mono_ms() > until_ms)
+      return error_null(err, ERR_NotWritablePrimary, "%s has no primary that can be reached through this address.",
+                        doc_str(hello, "setName", ""));
     if (attempt > 1) (void)usleep(RETRY_US);
     next = reordered(a, uri, hello, attempt);
   }

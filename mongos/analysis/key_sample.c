@@ -33,8 +33,8 @@ static bool add_keys(struct operation *op, struct sampling *j, size_t shard, con
     const bson_t *doc = ITER_DOC(&it);
     if (!shard_key_of_document(j->key, a, doc, &value, err))
       return error_set(err, ERR_BadValue, "The shard key contains an array field: %s", doc_text(a, doc));
-    s->keys = arena_grow(a, s->keys, s->n, &s->cap, sizeof *s->keys);
-    s->keys[s->n++] = (struct sampled_key){value, bound_key(a, value), shard, doc_i64(doc, "$recordId", 0)};
+    ARENA_PUSH(a, s->keys, s->n, s->cap,
+               (struct sampled_key){value, bound_key(a, value), shard, doc_i64(doc, "$recordId", 0)});
     if (!op_yield_if_due(op, err)) return false;
   }
   return true;
@@ -95,13 +95,12 @@ struct chunk_map *key_sample_ranges(struct arena *a, const struct key_sample *s,
   const bson_t **values = arena_alloc(a, (s->n + 1) * sizeof(const bson_t *));
   size_t n = 0;
   for (size_t i = 0; i < s->n; i++) values[i] = s->keys[i].value;
-  if (distribution_possible_chunks(values, s->n, RANGES) < RANGES) {
-    error_set(err, TOO_FEW_KEYS,
-              "The shard key does not have enough cardinality for %d ranges, because each needs about 10 documents and "
-              "a key value of its own. Set readWriteDistribution to false, or insert more documents",
-              RANGES);
-    return NULL;
-  }
+  if (distribution_possible_chunks(values, s->n, RANGES) < RANGES)
+    return error_null(
+        err, TOO_FEW_KEYS,
+        "The shard key does not have enough cardinality for %d ranges, because each needs about 10 documents and "
+        "a key value of its own. Set readWriteDistribution to false, or insert more documents",
+        RANGES);
   for (size_t i = 1; i <= RANGES; i++) {
     size_t at = i * s->n / RANGES;
     if (at < s->n && !key_compare(s->keys[at].encoded, s->keys[0].encoded)) continue; // nothing would be below it

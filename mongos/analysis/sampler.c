@@ -59,8 +59,7 @@ void sampler_append_status(const struct sampler *s, bson_t *reply) {
 // --- taking samples ---
 
 static void copy_field(bson_t *to, const bson_t *from, const char *name) {
-  bson_iter_t it;
-  if (doc_get(from, name, &it)) doc_append_iter(to, NULL, &it);
+  doc_append_field(to, NULL, from, name);
 }
 
 // Spends a credit. false: it is not kept.

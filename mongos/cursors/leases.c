@@ -110,8 +110,7 @@ static struct renewal *add_renewal(struct round *r, const char *host) {
   struct arena *a = r->arena;
   struct renewal *x = arena_alloc(a, sizeof *x);
   *x = (struct renewal){.host = arena_strdup(a, host), .sessions.bson = arena_bson(a), .ids.bson = arena_bson(a)};
-  r->renewals = arena_grow(a, r->renewals, r->n, &r->cap, sizeof(struct renewal *));
-  r->renewals[r->n++] = x;
+  ARENA_PUSH(a, r->renewals, r->n, r->cap, x);
   (void)map_puts(r->by_host, host, x);
   return x;
 }

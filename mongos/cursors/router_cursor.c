@@ -424,8 +424,7 @@ static bool fill_from_tail(struct router_cursor *c, struct batch *b, int64_t mos
       batch_add(b, doc);
       continue;
     }
-    buf_clear(&c->pending);
-    buf_add(&c->pending, bson_get_data(doc), doc->len);
+    buf_set(&c->pending, bson_get_data(doc), doc->len);
     c->has_pending = true;
   }
   return true;
@@ -449,8 +448,7 @@ static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t b
     } else if (batch_fits(b, doc)) {
       batch_add(b, doc);
     } else {
-      buf_clear(&c->pending);
-      buf_add(&c->pending, bson_get_data(doc), doc->len);
+      buf_set(&c->pending, bson_get_data(doc), doc->len);
       c->has_pending = true;
       return true;
     }

@@ -47,8 +47,7 @@ bool stream_load(struct shard_stream *s, struct arena *a, const bson_t *reply, s
     s->db = arena_strndup(a, ns, (size_t)(dot - ns));
     s->collection = arena_strdup(a, dot + 1);
   }
-  buf_clear(&s->batch);
-  buf_add(&s->batch, bson_get_data(&batch), batch.len);
+  buf_set(&s->batch, bson_get_data(&batch), batch.len);
   take_first(s);
   return true;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/coordinated_work.h"
 #include "common/net/loop/work.h"
 #include "common/sharding/catalog_client.h"
@@ -117,28 +118,22 @@ static bool passes(const struct match *filter, const struct database_size *d) {
 
 static void reply_databases(const struct database_list *list, const struct match *filter, bool name_only,
                             bson_t *reply) {
-  bson_t array;
-  uint32_t at = 0;
   int64_t total = 0;
-  bson_append_array_begin(reply, "databases", -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, "databases");
   for (size_t i = 0; i < list->n; i++) {
     const struct database_size *d = &list->items[i];
     if (!passes(filter, d)) continue;
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string(at++, &key, text, sizeof text);
-    bson_t row;
-    bson_append_document_begin(&array, key, (int)len, &row);
-    bson_append_utf8(&row, "name", -1, d->name, -1);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&array);
+    bson_append_utf8(row, "name", -1, d->name, -1);
     if (!name_only) {
-      bson_append_int64(&row, "sizeOnDisk", -1, d->bytes);
-      bson_append_bool(&row, "empty", -1, d->bytes <= 1);
-      bson_append_document(&row, "shards", -1, d->shards);
+      bson_append_int64(row, "sizeOnDisk", -1, d->bytes);
+      bson_append_bool(row, "empty", -1, d->bytes <= 1);
+      bson_append_document(row, "shards", -1, d->shards);
     }
-    bson_append_document_end(&array, &row);
+    bson_array_end_doc(&array, row);
     total += d->bytes;
   }
-  bson_append_array_end(reply, &array);
+  bson_array_end(reply, &array);
   if (name_only) return;
   BSON_APPEND_INT64(reply, "totalSize", total);
   BSON_APPEND_INT64(reply, "totalSizeMb", total / (1024 * 1024));

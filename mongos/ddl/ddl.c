@@ -164,9 +164,8 @@ static void append_failure(const struct error *e, bson_t *reply) {
 
 // Drivers look for a write concern error only at the top of the reply.
 static void append_concern_error(const struct shard_call *calls, size_t n, bson_t *reply) {
-  bson_iter_t it;
   for (size_t i = 0; i < n && !doc_has(reply, "writeConcernError"); i++)
-    if (doc_get(calls[i].reply, "writeConcernError", &it)) doc_append_iter(reply, NULL, &it);
+    doc_append_field(reply, NULL, calls[i].reply, "writeConcernError");
 }
 
 static bool all_went_out(const struct shard_call *calls, size_t n) {
@@ -216,13 +215,12 @@ static void await_shard(struct operation *op, size_t i, void *ctx) {
   bson_t builds, *reply = arena_bson(r->op->arena);
   bool building = doc_doc(call->reply, "builds", &builds);
   const bson_t *concern = router_write_concern(r);
-  bson_iter_t quorum;
   if (!call->ok || !(building || concern != NULL)) return;
   bson_copy_to_excluding_noinit(call->reply, reply, "builds", NULL);
   call->body = arena_bson(r->op->arena);
   BSON_APPEND_UTF8(call->body, "_shardsvrAwaitDefinition", r->coll);
   if (building) BSON_APPEND_DOCUMENT(call->body, "builds", &builds);
-  if (doc_get(r->body, "commitQuorum", &quorum)) doc_append_iter(call->body, NULL, &quorum);
+  doc_append_field(call->body, NULL, r->body, "commitQuorum");
   if (concern != NULL) BSON_APPEND_DOCUMENT(call->body, "writeConcern", concern);
   shard_call_run(r, op, call, CALL_DDL);
   if (call->ok) forward_reply(reply, call->reply);
@@ -239,11 +237,10 @@ static size_t call_through_primary(struct operation *op, const struct broadcast_
   struct request *r = j->b->r;
   struct shard_call call = {.target = target_database(p), .body = arena_bson(op->arena)};
   bson_t *command = arena_bson(op->arena);
-  bson_iter_t key;
   forward_fields(command, j->body, not_recorded);
   BSON_APPEND_UTF8(call.body, "_shardsvrChangeDefinition", r->coll);
   BSON_APPEND_DOCUMENT(call.body, "command", command);
-  if (doc_get(j->body, "clientOperationKey", &key)) doc_append_iter(call.body, NULL, &key);
+  doc_append_field(call.body, NULL, j->body, "clientOperationKey");
   concern_append_limit(call.body, operation_concern(op)->limit_ms);
   call.body = with_remaining_time(op, call.body);
   shard_call_run(r, op, &call, CALL_DDL);

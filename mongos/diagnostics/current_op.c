@@ -15,7 +15,7 @@
 
 static const bson_t *question(struct arena *a, const bson_t *options) {
   static const char *const passed[] = {"idleConnections", "idleCursors"};
-  bson_t *body = arena_bson(a), pipeline, stage, asked, cursor;
+  bson_t *body = arena_bson(a), pipeline, stage, asked;
   BSON_APPEND_INT32(body, "aggregate", 1);
   BSON_APPEND_ARRAY_BEGIN(body, "pipeline", &pipeline);
   BSON_APPEND_DOCUMENT_BEGIN(&pipeline, "0", &stage);

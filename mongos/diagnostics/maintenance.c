@@ -126,8 +126,7 @@ struct findings {
 };
 
 static void add_finding(struct arena *a, struct findings *f, const bson_t *doc) {
-  f->docs = arena_grow(a, f->docs, f->n, &f->cap, sizeof *f->docs);
-  f->docs[f->n++] = doc_copy(a, doc);
+  ARENA_PUSH(a, f->docs, f->n, f->cap, doc_copy(a, doc));
 }
 
 static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {

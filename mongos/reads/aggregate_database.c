@@ -67,8 +67,7 @@ static bool distribution_rows(struct request *r, const bson_value_t *argument, s
 
 static const char *first_stage_name(const bson_t *stages) {
   bson_iter_t it, stage;
-  bool has =
-      bson_iter_init(&it, stages) && bson_iter_next(&it) && bson_iter_recurse(&it, &stage) && bson_iter_next(&stage);
+  bool has = doc_first(stages, &it) && bson_iter_recurse(&it, &stage) && bson_iter_next(&stage);
   return has ? bson_iter_key(&stage) : "an empty pipeline";
 }
 

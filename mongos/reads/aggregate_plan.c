@@ -55,7 +55,7 @@ static const bson_t *without_first(struct arena *a, const bson_t *stages) {
 static const bson_t *first_only(struct arena *a, const bson_t *stages) {
   bson_t *first = arena_bson(a);
   bson_iter_t it;
-  if (bson_iter_init(&it, stages) && bson_iter_next(&it)) doc_append_iter(first, "0", &it);
+  if (doc_first(stages, &it)) doc_append_iter(first, "0", &it);
   return first;
 }
 

@@ -30,7 +30,7 @@ static bool storage_stats(const bson_t *reply, bson_t *stats) {
   bson_t cursor, batch;
   bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return false;
-  if (!bson_iter_init(&it, &batch) || !bson_iter_next(&it)) return false;
+  if (!doc_first(&batch, &it)) return false;
   const bson_t *row = ITER_DOC(&it);
   return doc_doc(row, "storageStats", stats);
 }
@@ -92,7 +92,7 @@ static bool distribution_attempt(struct operation *op, struct router *rt, const 
 bool data_distribution(struct request *r, const bson_t ***rows, size_t *n, struct error *err) {
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;
-  bson_t *filter = arena_bson(a), *sort = arena_bson(a), not_true;
+  bson_t *filter = arena_bson(a), *sort = arena_bson(a);
   BCON_APPEND(filter, "unsplittable", "{", "$ne", BCON_BOOL(true), "}");
   bson_append_int32(sort, "_id", -1, 1);
   const bson_t **collections;

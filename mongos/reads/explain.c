@@ -140,8 +140,7 @@ static bool find_filter(struct explain_job *j, struct error *err) {
   bson_init(&j->filter);
   if (e->filter == NULL) return true;
   if (e->statements != NULL) {
-    if (!doc_doc(&j->inner, e->statements, &list) || bson_count_keys(&list) != 1 || !bson_iter_init(&it, &list) ||
-        !bson_iter_next(&it)) {
+    if (!doc_doc(&j->inner, e->statements, &list) || bson_count_keys(&list) != 1 || !doc_first(&list, &it)) {
       return error_set(err, ERR_InvalidLength, "explained write batches must be of size 1");
     }
     iter_doc(&j->statement, &it);
@@ -194,7 +193,7 @@ static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
 bool run_explain(struct request *r, bson_t *reply, struct error *err) {
   struct explain_job j = {.r = r, .reply = reply};
   bson_iter_t first;
-  if (!doc_doc(r->body, "explain", &j.inner) || !bson_iter_init(&first, &j.inner) || !bson_iter_next(&first)) {
+  if (!doc_doc(r->body, "explain", &j.inner) || !doc_first(&j.inner, &first)) {
     return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
   }
   if (strcmp(bson_iter_key(&first), "bulkWrite") == 0) return bulk_explain(r, &j.inner, run_explain, reply, err);

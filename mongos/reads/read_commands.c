@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/aggregation/file_md5.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/aggregation/map_reduce.h"
@@ -27,15 +28,11 @@ static bool run_get_more(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static void append_ids(bson_t *reply, const char *name, const int64_t *ids, size_t n) {
-  bson_t array;
-  bson_append_array_begin(reply, name, -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, name);
   for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_int64(&array, key, (int)len, ids[i]);
+    bson_array_add_value(&array, value_int64(ids[i]));
   }
-  bson_append_array_end(reply, &array);
+  bson_array_end(reply, &array);
 }
 
 static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err) {

@@ -1,6 +1,7 @@
 // count and distinct: asked of every shard concerned, added up or united.
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/key.h"
 #include "common/service/requests/rejection.h"
 #include "mongos/reads/read_commands.h"
@@ -106,17 +107,12 @@ static void reply_union(struct arena *a, const struct collation *c, const struct
     }
   }
   if (count > 0) qsort(all, count, sizeof *all, compare_distinct);
-  bson_t array;
-  bson_append_array_begin(reply, "values", -1, &array);
-  uint32_t at = 0;
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, "values");
   for (size_t i = 0; i < count; i++) {
     if (i > 0 && key_compare(all[i - 1].key, all[i].key) == 0) continue;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(at++, &key, text, sizeof text);
-    doc_append_value(&array, key, &all[i].value);
+    bson_array_add_value(&array, all[i].value);
   }
-  bson_append_array_end(reply, &array);
+  bson_array_end(reply, &array);
   free(all);
 }
 

@@ -48,7 +48,7 @@ bson_t *forward_renamed(const struct request *r, const char *name, const bson_va
   bson_iter_t first = r->first;
   doc_append_value(body, name, value != NULL ? value : bson_iter_value(&first));
   bson_iter_t it;
-  if (!bson_iter_init(&it, r->body) || !bson_iter_next(&it)) return body;
+  if (!doc_first(r->body, &it)) return body;
   while (bson_iter_next(&it)) {
     const char *field = bson_iter_key(&it);
     if (belongs_to_hop(field) || in_list(drop, field)) continue;

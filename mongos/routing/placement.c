@@ -210,8 +210,7 @@ struct gather_shards {
 
 static bool gather_shard(void *ctx, const char *shard) {
   struct gather_shards *g = ctx;
-  g->targets = arena_grow(g->arena, g->targets, g->n, &g->cap, sizeof *g->targets);
-  g->targets[g->n++] = target_shard(g->p, shard);
+  ARENA_PUSH(g->arena, g->targets, g->n, g->cap, target_shard(g->p, shard));
   return true;
 }
 

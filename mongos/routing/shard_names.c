@@ -68,5 +68,5 @@ bool shard_name_resolve(struct request *r, const char *field, struct error *err)
   bson_t *body = arena_bson(r->op->arena);
   if (!append_resolved(r, r->body, field, body, err)) return false;
   r->body = body;
-  return bson_iter_init(&r->first, body) && bson_iter_next(&r->first);
+  return doc_first(body, &r->first);
 }

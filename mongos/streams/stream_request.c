@@ -29,7 +29,7 @@ static struct pipeline_split split_stages(struct arena *a, const bson_t *stages)
   bson_t *shards = arena_bson(a), *sort = arena_bson(a);
   struct bson_array merger = {.bson = arena_bson(a)};
   bson_iter_t it;
-  if (bson_iter_init(&it, stages) && bson_iter_next(&it)) doc_append_iter(shards, "0", &it);
+  if (doc_first(stages, &it)) doc_append_iter(shards, "0", &it);
   while (bson_iter_next(&it)) bson_array_add_iter(&merger, &it);
   BSON_APPEND_INT32(sort, "_id._data", 1);
   return (struct pipeline_split){.shards = shards, .merger = merger.bson, .merge_sort = sort};

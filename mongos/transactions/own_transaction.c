@@ -92,9 +92,8 @@ bool own_transaction_commit(struct own_transaction *o, bson_t *concern, struct e
   struct request *r = o->r;
   for (int n = 1;; n++) {
     bson_t *reply = arena_bson(r->op->arena);
-    bson_iter_t it;
     if (transaction_commit(r, reply, err)) {
-      if (doc_get(reply, "writeConcernError", &it)) doc_append_iter(concern, NULL, &it);
+      doc_append_field(concern, NULL, reply, "writeConcernError");
       release(o, true);
       return true;
     }

@@ -38,9 +38,8 @@ static struct participant *find_participant(struct transaction *t, const char *s
 }
 
 static void add_participant(struct transaction *t, const char *shard, bool wrote) {
-  t->participants = arena_grow(t->arena, t->participants, t->n, &t->cap, sizeof *t->participants);
-  t->participants[t->n++] =
-      (struct participant){.shard = arena_strdup(t->arena, participant_name(shard)), .wrote = wrote};
+  ARENA_PUSH(t->arena, t->participants, t->n, t->cap,
+             (struct participant){.shard = arena_strdup(t->arena, participant_name(shard)), .wrote = wrote});
 }
 
 void transaction_append_id(const struct transaction *t, bson_t *body) {

@@ -20,8 +20,8 @@ static void release_map(void *map) {
 
 void coverage_add(struct coverage **c, struct arena *a, struct chunk_map *m, const char *shard) {
   if (*c == NULL) *c = arena_zalloc(a, sizeof **c);
-  (*c)->done = arena_grow(a, (*c)->done, (*c)->n, &(*c)->cap, sizeof *(*c)->done);
-  (*c)->done[(*c)->n++] = (struct covered){.map = chunk_map_ref(m), .shard = arena_strdup(a, shard)};
+  ARENA_PUSH(a, (*c)->done, (*c)->n, (*c)->cap,
+             (struct covered){.map = chunk_map_ref(m), .shard = arena_strdup(a, shard)});
   arena_on_free(a, release_map, m);
 }
 
@@ -43,8 +43,7 @@ static void add_range(struct ranges *l, struct range r) {
     last->max = r.max;
     return;
   }
-  l->list = arena_grow(l->arena, l->list, l->n, &l->cap, sizeof *l->list);
-  l->list[l->n++] = r;
+  ARENA_PUSH(l->arena, l->list, l->n, l->cap, r);
 }
 
 struct selection {

@@ -89,9 +89,8 @@ static bool insert(struct arrival *x, struct error *err) {
 // Returns the fields of a findAndModify reply that a retry gets again.
 static const bson_t *modify_answer(struct arena *a, const bson_t *reply) {
   bson_t *answer = arena_bson(a);
-  bson_iter_t it;
-  if (doc_get(reply, "lastErrorObject", &it)) doc_append_iter(answer, NULL, &it);
-  if (doc_get(reply, "value", &it)) doc_append_iter(answer, NULL, &it);
+  doc_append_field(answer, NULL, reply, "lastErrorObject");
+  doc_append_field(answer, NULL, reply, "value");
   return answer;
 }
 

@@ -122,7 +122,7 @@ static bool first_document(const bson_t *reply, bson_t *doc) {
   bson_t cursor, batch;
   bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return false;
-  if (!bson_iter_init(&it, &batch) || !bson_iter_next(&it)) return false;
+  if (!doc_first(&batch, &it)) return false;
   iter_doc(doc, &it);
   return true;
 }
@@ -174,8 +174,7 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
       sort_key_append(order, &doc, &key);
     struct key here = {.data = key.data, .len = key.len}, so_far = {.data = best.data, .len = best.len};
     if (out->found && (order == NULL || key_compare(here, so_far) >= 0)) continue;
-    buf_clear(&best);
-    buf_add(&best, key.data, key.len);
+    buf_set(&best, key.data, key.len);
     *out = (struct found_document){.found = true, .key = key_of(a, placement_key(p), &doc), .target = targets[i]};
   }
   return true;
@@ -238,10 +237,8 @@ static struct update *parse_update(struct arena *a, const struct filter_spec *f,
   *match = parse_filter(a, f, &o, err);
   if (*match == NULL) return NULL;
   bool is_array = update->value_type == BSON_TYPE_ARRAY;
-  if (!is_array && update->value_type != BSON_TYPE_DOCUMENT) {
-    (void)error_set(err, ERR_FailedToParse, "Update argument must be either an object or an array");
-    return NULL;
-  }
+  if (!is_array && update->value_type != BSON_TYPE_DOCUMENT)
+    return error_null(err, ERR_FailedToParse, "Update argument must be either an object or an array");
   const bson_t *u = VALUE_DOC(update);
   const struct match_options *all = update_options(a, f->options, is_array, &o, err);
   return all != NULL ? update_parse(a, u, is_array, array_filters, all, err) : NULL;

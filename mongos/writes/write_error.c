@@ -24,7 +24,7 @@ bool write_error_first(struct arena *a, const bson_t *reply, struct error *err) 
   bson_t list;
   bson_iter_t it;
   int64_t index;
-  if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list) || !bson_iter_next(&it)) return false;
+  if (!doc_doc(reply, "writeErrors", &list) || !doc_first(&list, &it)) return false;
   const bson_t *entry = ITER_DOC(&it);
   write_error_parse(a, entry, &index, err);
   return true;

@@ -98,16 +98,13 @@ void write_result_add(struct write_result *x, const bson_t *reply, const size_t 
   add_upserted(x, reply, ops, n_ops);
   add_concern_error(x, reply, shard != NULL ? shard : "config");
   for (bson_iter_t it = doc_children(reply, "retriedStmtIds"); bson_iter_next(&it);) {
-    x->retried = arena_grow(x->arena, x->retried, x->n_retried, &x->cap_retried, sizeof *x->retried);
-    x->retried[x->n_retried++] = (int32_t)iter_i64(&it);
+    ARENA_PUSH(x->arena, x->retried, x->n_retried, x->cap_retried, (int32_t)iter_i64(&it));
   }
 }
 
 void write_result_take_concern_errors(struct write_result *x, const struct write_result *from) {
   for (size_t i = 0; i < from->n_concern_errors; i++) {
-    x->concern_errors =
-        arena_grow(x->arena, x->concern_errors, x->n_concern_errors, &x->cap_concern_errors, sizeof *x->concern_errors);
-    x->concern_errors[x->n_concern_errors++] = from->concern_errors[i];
+    ARENA_PUSH(x->arena, x->concern_errors, x->n_concern_errors, x->cap_concern_errors, from->concern_errors[i]);
   }
 }
 

@@ -81,9 +81,8 @@ static bool check_update(struct arena *a, const struct write_query *q, struct er
 
 static bool is_operator_document(const bson_value_t *update) {
   if (update->value_type != BSON_TYPE_DOCUMENT) return true; // a pipeline
-  bson_iter_t it;
   const bson_t *doc = VALUE_DOC(update);
-  return bson_iter_init(&it, doc) && bson_iter_next(&it) && bson_iter_key(&it)[0] == '$';
+  return doc_first_key(doc)[0] == '$';
 }
 
 bool write_query_parse(enum write_kind kind, const struct write_statement *s, struct write_query *out,

@@ -40,10 +40,8 @@ static struct map *list(struct operation *op, const struct check *c, size_t shar
   BCON_APPEND(body, "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!peer_call(op, c->sh, c->shards.names[shard], c->r->db, body, PEER_TIMEOUT_MS, true, &reply, err)) return NULL;
   const bson_t *cursor = part_of(op->arena, reply, "cursor");
-  if (doc_i64(cursor, "id", 0)) {
-    error_set(err, ERR_BSONObjectTooLarge, "%s has too many collections: check them one by one", c->r->db);
-    return NULL;
-  }
+  if (doc_i64(cursor, "id", 0))
+    return error_null(err, ERR_BSONObjectTooLarge, "%s has too many collections: check them one by one", c->r->db);
   struct map *by_name = map_in_arena(op->arena);
   for (bson_iter_t it = doc_iter(part_of(op->arena, cursor, "firstBatch")); bson_iter_next(&it);) {
     const bson_t *doc = ITER_DOC(&it);

@@ -350,8 +350,7 @@ struct calls {
 };
 
 static const char *first_name(const bson_t *cmd) {
-  bson_iter_t it;
-  return bson_iter_init(&it, cmd) && bson_iter_next(&it) ? bson_iter_key(&it) : "";
+  return doc_first_key(cmd);
 }
 
 static void call_branch(struct operation *op, size_t i, void *ctx) {

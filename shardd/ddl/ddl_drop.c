@@ -128,7 +128,7 @@ static bool drop_tracked(struct operation *op, struct shard *sh, const struct ro
 }
 
 static void log_start(struct operation *op, struct shard *sh, const struct routing *r) {
-  bson_t *details = arena_bson(op->arena), uuid;
+  bson_t *details = arena_bson(op->arena);
   if (r->tracked) {
     BCON_APPEND(details, "collectionUUID", "{", "uuid", BCON_UUID(r->collection.uuid), "}");
   }

@@ -52,8 +52,7 @@ struct names {
 static bool add_name(void *ctx, struct collection *c) {
   struct names *l = ctx;
   if (strncmp(c->ns, l->prefix, strlen(l->prefix)) != 0 || namespace_is_aside(c->ns)) return true;
-  l->ns = arena_grow(l->arena, l->ns, l->n, &l->cap, sizeof *l->ns);
-  l->ns[l->n++] = arena_strdup(l->arena, c->ns);
+  ARENA_PUSH(l->arena, l->ns, l->n, l->cap, arena_strdup(l->arena, c->ns));
   return true;
 }
 

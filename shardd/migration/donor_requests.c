@@ -115,16 +115,13 @@ static bool move_range(struct request *r, bson_t *reply, struct error *err) {
 
 static struct migration_donor *donor_of(struct request *r, struct error *err) {
   struct migration_donor *d = shard_of(r)->migrations->donor;
-  if (!d || !d->cloner || !r->coll || strcmp(d->request.ns, r->coll) != 0) {
-    error_set(err, ERR_NotYetInitialized, "No active migrations were found");
-    return NULL;
-  }
+  if (!d || !d->cloner || !r->coll || strcmp(d->request.ns, r->coll) != 0)
+    return error_null(err, ERR_NotYetInitialized, "No active migrations were found");
   const char *session = doc_str(r->body, "sessionId", "");
-  if (strcmp(session, d->doc.session_id) != 0) {
-    error_set(err, ERR_IllegalOperation, "Requested migration session id %s does not match active session id %s",
-              session, d->doc.session_id);
-    return NULL;
-  }
+  if (strcmp(session, d->doc.session_id) != 0)
+    return error_null(err, ERR_IllegalOperation,
+                      "Requested migration session id %s does not match active session id %s", session,
+                      d->doc.session_id);
   return d;
 }
 

@@ -116,8 +116,8 @@ static bool prepare_unsharded(struct operation *op, struct migration_donor *d, c
 static struct collection *local_collection(struct migration_donor *d, const struct routing *r, struct error *err) {
   struct collection *c = store_collection(d->sh->node.store, d->request.ns);
   if (c && !memcmp(c->uuid, r->collection.uuid, 16)) return c;
-  error_set(err, ERR_NamespaceNotFound, "The collection was not found locally even though it is marked as sharded.");
-  return NULL;
+  return error_null(err, ERR_NamespaceNotFound,
+                    "The collection was not found locally even though it is marked as sharded.");
 }
 
 static bool prepare_range(struct operation *op, struct migration_donor *d, const struct routing *r, struct error *err) {
@@ -179,7 +179,7 @@ static bool start_recipient(struct operation *op, struct migration_donor *d, str
   struct shard *sh = d->sh;
   struct shard_list to = {.names = &d->request.to, .n = 1};
   if (!retry_records_send_earlier(op, sh, d->request.ns, d->doc.collection, &to, err)) return false;
-  bson_t *cmd = arena_bson(op->arena), lsid;
+  bson_t *cmd = arena_bson(op->arena);
   BSON_APPEND_UTF8(cmd, "_recvChunkStart", d->request.ns);
   BSON_APPEND_BOOL(cmd, "parallelMigrateCloneSupported", true);
   doc_append_uuid(cmd, "uuid", d->doc.id);

@@ -71,8 +71,7 @@ struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *cap
   uint8_t id[16];
   if (!doc_uuid(plan, "id", id) || !doc_doc(plan, "key", &key) || !doc_doc(plan, "chunks", &chunks) ||
       !doc_doc(plan, "donors", &donors)) {
-    error_set(err, ERR_NoSuchKey, "The plan of a resharding requires id, key, chunks and donors");
-    return NULL;
+    return error_null(err, ERR_NoSuchKey, "The plan of a resharding requires id, key, chunks and donors");
   }
   struct outbox *o = arena_alloc(a, sizeof *o);
   *o = (struct outbox){

@@ -100,7 +100,7 @@ static const bson_t *make_outcome(struct arena *a, const struct lead *co, const 
   BSON_APPEND_BOOL(description, "unique", layout->unique);
   if (layout->distribution.n_chunks)
     BSON_APPEND_INT64(description, "numInitialChunks", (int64_t)layout->distribution.n_chunks);
-  if (doc_get(co->r->body, "collation", &it)) doc_append_iter(description, NULL, &it);
+  doc_append_field(description, NULL, co->r->body, "collation");
   if (layout->distribution.n_zones && doc_get(co->r->body, "zones", &it)) doc_append_iter(description, NULL, &it);
   BSON_APPEND_BOOL(outcome, "replace", true);
   reshard_append_event(co, "reshardCollection", layout->key.pattern, description, outcome);
@@ -145,8 +145,7 @@ static bool choose_chunks(struct operation *op, struct lead *co, struct layout *
       if (!doc_doc(co->replies[i], "keys", &keys)) continue;
       for (bson_iter_t it = doc_iter(&keys); bson_iter_next(&it);) {
         iter_doc(&key, &it);
-        sample = arena_grow(a, sample, n, &cap, sizeof(const bson_t *));
-        sample[n++] = doc_copy(a, &key);
+        ARENA_PUSH(a, sample, n, cap, doc_copy(a, &key));
       }
     }
   }

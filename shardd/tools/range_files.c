@@ -33,8 +33,7 @@ struct survey {
 // --- the pieces of a range ---
 
 static void add_piece(struct arena *a, struct pieces *p, struct piece piece) {
-  p->items = arena_grow(a, p->items, p->n, &p->capacity, sizeof *p->items);
-  p->items[p->n++] = piece;
+  ARENA_PUSH(a, p->items, p->n, p->capacity, piece);
 }
 
 static size_t interval_of(const struct collection *c, struct key key) {

@@ -60,15 +60,13 @@ const char *name_in(struct check *c, const bson_t *doc, const char *field, const
   if (!there && otherwise) return otherwise;
   const char *name = there && BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, &len) : "";
   if (len && len <= LONGEST && strlen(name) == len) return name;
-  (void)error_set(c->err, ERR_InvalidNamespace, "Invalid namespace specified: '%s' must be a name", field);
-  return NULL;
+  return error_null(c->err, ERR_InvalidNamespace, "Invalid namespace specified: '%s' must be a name", field);
 }
 
 const char *namespace_resource(struct check *c, const char *ns) {
   if (!ns) return NULL;
   if (*ns != '.') return strchr(ns, '.') ? ns : arena_printf(c->arena, "%s.", ns);
-  (void)error_set(c->err, ERR_InvalidNamespace, "Invalid namespace specified '%s'", ns);
-  return NULL;
+  return error_null(c->err, ERR_InvalidNamespace, "Invalid namespace specified '%s'", ns);
 }
 
 const char *collection_resource(struct check *c, const char *db, const char *collection) {
@@ -81,8 +79,7 @@ const char *collection_resource(struct check *c, const char *db, const char *col
 }
 
 const char *command_name(const bson_t *command) {
-  bson_iter_t it;
-  return bson_iter_init(&it, command) && bson_iter_next(&it) ? bson_iter_key(&it) : "";
+  return doc_first_key(command);
 }
 
 void replace_field(struct check *c, const char *field, bson_value_t value) {

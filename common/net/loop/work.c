@@ -44,8 +44,7 @@ static const bson_t *run_script(struct budget *b, const bson_t *call, const bson
   }
   b->paused = true;
   b->left = 0;
-  error_set(err, ERR_CommandNotSupported, "JavaScript is not supported in this place");
-  return NULL;
+  return error_null(err, ERR_CommandNotSupported, "JavaScript is not supported in this place");
 }
 
 static void begin(struct budget *b, bool (*look)(struct budget *b, struct error *err), const struct operation *op) {

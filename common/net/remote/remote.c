@@ -287,8 +287,7 @@ static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_sc
 }
 
 static const char *command_name(const bson_t *body) {
-  bson_iter_t first;
-  return bson_iter_init(&first, body) && bson_iter_next(&first) ? bson_iter_key(&first) : "";
+  return doc_first_key(body);
 }
 
 // Returns the code with which a call has failed, or 0.

@@ -77,8 +77,7 @@ void set_history_primary_found(const struct member *m) {
 
 static const char *write_name(const struct remote_command *command) {
   static const char *const writes[] = {"insert", "update", "delete", "findAndModify", "bulkWrite"};
-  bson_iter_t it;
-  const char *name = bson_iter_init(&it, command->body) && bson_iter_next(&it) ? bson_iter_key(&it) : "";
+  const char *name = doc_first_key(command->body);
   for (size_t i = 0; i < sizeof writes / sizeof *writes; i++)
     if (!strcmp(name, writes[i])) return doc_has(command->body, "autocommit") ? NULL : writes[i];
   return strcmp(name, "commitTransaction") ? NULL : "commitTransaction";

@@ -137,8 +137,7 @@ static struct worker *start_worker(struct workers *p, struct error *err) {
   int failure = spawn(&w->pid, &w->fd);
   if (failure) {
     free(w);
-    error_set(err, ERR_JSInterpreterFailure, "cannot start a process for JavaScript: %s", strerror(failure));
-    return NULL;
+    return error_null(err, ERR_JSInterpreterFailure, "cannot start a process for JavaScript: %s", strerror(failure));
   }
   w->poll.data = w->reaping.data = w;
   (void)uv_poll_init(loop_uv(p->loop), &w->poll, w->fd); // which also makes it non-blocking
@@ -224,8 +223,7 @@ static void begin_call(struct worker *w, const bson_t *call, const bson_t *scope
   if (scope && !w->scoped) BSON_APPEND_DOCUMENT(&setup, "scope", scope);
   if (stored) BSON_APPEND_DOCUMENT(&setup, "stored", stored);
   buf_clear(&w->in);
-  buf_clear(&w->out);
-  buf_add(&w->out, bson_get_data(&setup), setup.len);
+  buf_set(&w->out, bson_get_data(&setup), setup.len);
   buf_add(&w->out, bson_get_data(call), call->len);
   w->call_at = setup.len;
   w->sent = 0;

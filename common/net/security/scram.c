@@ -87,10 +87,8 @@ const char *scram_prepare(struct arena *a, enum scram_hash hash, const char *use
                           struct error *err) {
   enum { EMPTY = 50687, PROHIBITED = 50692, UNITS_A_BYTE = 6 }; // normalizing makes at most 18 characters of 3 bytes
   size_t len = strlen(password);
-  if (!len || len > PASSWORD_BYTES) {
-    (void)error_set(err, len ? ERR_BadValue : EMPTY, "A password has from 1 to %d bytes", PASSWORD_BYTES);
-    return NULL;
-  }
+  if (!len || len > PASSWORD_BYTES)
+    return error_null(err, len ? ERR_BadValue : EMPTY, "A password has from 1 to %d bytes", PASSWORD_BYTES);
   if (hash == SCRAM_SHA_1) return digest_password(a, user, password);
   size_t room = len * UNITS_A_BYTE + 1;
   UChar *given = arena_alloc(a, room * sizeof *given), *prepared = arena_alloc(a, room * sizeof *prepared);
@@ -103,8 +101,7 @@ const char *scram_prepare(struct arena *a, enum scram_hash hash, const char *use
   u_strToUTF8(text, (int32_t)(3 * room), NULL, prepared, n, &status);
   usprep_close(profile);
   if (U_SUCCESS(status) && *text) return text;
-  (void)error_set(err, PROHIBITED, "The password has characters that SASLprep (RFC 4013) does not allow");
-  return NULL;
+  return error_null(err, PROHIBITED, "The password has characters that SASLprep (RFC 4013) does not allow");
 }
 
 void scram_keys_init(struct scram_keys *k, enum scram_hash hash) {

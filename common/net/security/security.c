@@ -111,8 +111,7 @@ const struct security *security_from_options(struct arena *a, const struct optio
   s->key_file = tls_option_path(a, o, "keyFile");
   for (const struct option *x = security_options; x->name && !s->tls; x++) {
     if (strncmp(x->name, "tls", 3) != 0 || !strcmp(x->name, "tlsMode") || !options_has(o, x->name)) continue;
-    (void)error_set(err, ERR_BadValue, "--%s needs TLS: add --tlsMode requireTLS", x->name);
-    return NULL;
+    return error_null(err, ERR_BadValue, "--%s needs TLS: add --tlsMode requireTLS", x->name);
   }
   return s;
 }

@@ -94,7 +94,7 @@ static void log_client(const struct connection *c, const bson_t *first_request) 
 // A daemon starts a connection with its handshake, with its login, or with an internal command.
 static bool is_from_daemon(const bson_t *first_request) {
   bson_iter_t it;
-  if (!bson_iter_init(&it, first_request) || !bson_iter_next(&it)) return false;
+  if (!doc_first(first_request, &it)) return false;
   const char *command = bson_iter_key(&it);
   if (!strcmp(command, "saslStart")) return !strcmp(doc_str(first_request, "$db", ""), MEMBER_DB);
   return command[0] == '_' || doc_has(first_request, "internalClient");
@@ -501,7 +501,7 @@ static bool is_probe(const bson_t *body) {
   static const char *const commands[] = {"ping", "hello", "isMaster", "ismaster", NULL};
   static const char *const need_data[] = {"txnNumber", "speculativeAuthenticate", "saslSupportedMechs", NULL};
   bson_iter_t it;
-  if (!bson_iter_init(&it, body) || !bson_iter_next(&it) || !is_one_of(bson_iter_key(&it), commands)) return false;
+  if (!doc_first(body, &it) || !is_one_of(bson_iter_key(&it), commands)) return false;
   while (bson_iter_next(&it))
     if (is_one_of(bson_iter_key(&it), need_data)) return false;
   return true;

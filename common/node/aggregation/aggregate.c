@@ -125,11 +125,9 @@ static const char *field_of_places(const struct collection *c, struct error *err
     for (size_t i = 0; i < c->n_indexes; i++) {
       const struct index *x = c->indexes[i];
       if (!x->form->type || strcmp(x->form->type->name, types[t]) != 0) continue;
-      if (found) {
-        error_set(err, ERR_IndexNotFound, "There is more than one %s index on %s; unsure which to use for $geoNear",
-                  types[t], c->ns);
-        return NULL;
-      }
+      if (found)
+        return error_null(err, ERR_IndexNotFound,
+                          "There is more than one %s index on %s; unsure which to use for $geoNear", types[t], c->ns);
       found = x;
     }
     bson_iter_t it;
@@ -137,8 +135,7 @@ static const char *field_of_places(const struct collection *c, struct error *err
       if (BSON_ITER_HOLDS_UTF8(&it)) return bson_iter_key(&it);
     }
   }
-  error_set(err, ERR_IndexNotFound, "$geoNear requires a 2d or 2dsphere index, but none were found");
-  return NULL;
+  return error_null(err, ERR_IndexNotFound, "$geoNear requires a 2d or 2dsphere index, but none were found");
 }
 
 static const bson_t *leading_filter(struct arena *a, const struct request *r, const char *ns, struct pipeline *p,
@@ -274,8 +271,8 @@ const char *aggregate_namespace(const struct request *r, const bson_iter_t *firs
     return namespace_valid(ns, err) ? ns : NULL;
   }
   if (iter_is_number(first) && iter_i64(first) == 1) return arena_printf(a, "%s.$cmd.aggregate", r->db);
-  error_set(err, ERR_BadValue, "Invalid command format: the 'aggregate' field must specify a collection name or 1");
-  return NULL;
+  return error_null(err, ERR_BadValue,
+                    "Invalid command format: the 'aggregate' field must specify a collection name or 1");
 }
 
 bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {

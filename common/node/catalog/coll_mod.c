@@ -99,10 +99,9 @@ static const struct index *find_index(struct arena *a, const struct collection *
     error_set(err, ERR_IndexNotFound, "cannot find index %s for ns %s", m->name ? m->name : doc_text(a, m->key), c->ns);
   const struct index *beside = i && !m->name ? index_beside(c, i) : NULL;
   if (!beside) return i;
-  error_set(err, ERR_AmbiguousIndexKeyPattern,
-            "index keyPattern %s matches 2 indexes, must use index name. Conflicting indexes:%s, %s",
-            doc_text(a, m->key), doc_text(a, i->spec), doc_text(a, beside->spec));
-  return NULL;
+  return error_null(err, ERR_AmbiguousIndexKeyPattern,
+                    "index keyPattern %s matches 2 indexes, must use index name. Conflicting indexes:%s, %s",
+                    doc_text(a, m->key), doc_text(a, i->spec), doc_text(a, beside->spec));
 }
 
 // Between shards nobody looks for duplicates: they have to be on the same one.
@@ -210,8 +209,7 @@ static const bson_t *list_violations(const struct duplicates *d) {
 // the key during a yield, so the index is consulted again before a duplicate is reported.
 static void look_at(struct duplicates *d, struct arena *a, const struct scan_row *row) {
   bool repeated = key_compare(row->key, (struct key){d->previous.data, d->previous.len}) == 0;
-  buf_clear(&d->previous);
-  buf_add(&d->previous, row->key.data, row->key.len);
+  buf_set(&d->previous, row->key.data, row->key.len);
   struct key key = {d->previous.data, d->previous.len};
   struct document_place at;
   if (!repeated || !key_is_duplicated(d->c, d->index, key, row->rid, &at)) return;
@@ -312,11 +310,9 @@ static void announce(struct ddl *d, struct write *w, const struct collection *c,
       "validator", "validationLevel", "validationAction", "expireAfterSeconds", "changeStreamPreAndPostImages",
       "timeseries"};
   bson_t part, inner, *about = arena_bson(d->op->arena);
-  bson_iter_t it;
   BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &part);
   const bson_t *had = i && doc_doc(command, "index", &inner) ? describe_index(d->op->arena, i, &inner, &part) : NULL;
-  for (size_t k = 0; k < sizeof fields / sizeof *fields; k++)
-    if (doc_get(command, fields[k], &it)) doc_append_iter(&part, NULL, &it);
+  for (size_t k = 0; k < sizeof fields / sizeof *fields; k++) doc_append_field(&part, NULL, command, fields[k]);
   append_as_long(&part, command, "cappedSize");
   append_as_long(&part, command, "cappedMax");
   bson_append_document_end(about, &part);
@@ -454,9 +450,8 @@ static bool check_view_options(const bson_t *body, struct error *err) {
 static const bson_t *new_definition(struct arena *a, const bson_t *options, const bson_t *body) {
   static const char *const fields[] = {"viewOn", "pipeline", "collation"};
   bson_t *out = arena_bson(a);
-  bson_iter_t it;
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-    if (doc_get(i < 2 && doc_has(body, fields[i]) ? body : options, fields[i], &it)) doc_append_iter(out, NULL, &it);
+    doc_append_field(out, NULL, i < 2 && doc_has(body, fields[i]) ? body : options, fields[i]);
   return out;
 }
 

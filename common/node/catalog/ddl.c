@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
 #include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/expected_uuid.h"
@@ -104,16 +105,13 @@ static void log_change(const struct ddl *d, const char *message, const char *ns)
 
 void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
                           const bson_t *const *specs, size_t n) {
-  bson_t description, list, *about = arena_bson(a);
+  bson_t description, *about = arena_bson(a);
   BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
-  BSON_APPEND_ARRAY_BEGIN(&description, "indexes", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(&description, "indexes");
   for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT(&list, key, specs[i]);
+    bson_array_add(&list, specs[i]);
   }
-  bson_append_array_end(&description, &list);
+  bson_array_end(&description, &list);
   bson_append_document_end(about, &description);
   struct change_list *l = write_changes(w);
   write_begin_operation(w);
@@ -194,8 +192,7 @@ struct names {
 static bool collect_name(void *ctx, struct collection *c) {
   struct names *l = ctx;
   if (strcmp(c->db, l->db)) return true;
-  l->ns = arena_grow(l->arena, l->ns, l->n, &l->cap, sizeof *l->ns);
-  l->ns[l->n++] = arena_strdup(l->arena, c->ns);
+  ARENA_PUSH(l->arena, l->ns, l->n, l->cap, arena_strdup(l->arena, c->ns));
   return true;
 }
 

@@ -286,7 +286,7 @@ bool await_definition_run(struct request *r, bson_t *reply, struct error *err) {
 // '*' or ['*']
 static bool names_all(struct arena *a, const bson_value_t *which) {
   bson_iter_t it;
-  if (which->value_type == BSON_TYPE_ARRAY && bson_iter_init(&it, value_child(a, which)) && bson_iter_next(&it)) {
+  if (which->value_type == BSON_TYPE_ARRAY && doc_first(value_child(a, which), &it)) {
     const bson_value_t first = *bson_iter_value(&it);
     return !bson_iter_next(&it) && first.value_type != BSON_TYPE_ARRAY && names_all(a, &first);
   }

@@ -47,7 +47,7 @@ static bool has_overdue_rows(struct node *n, struct arena *a, int64_t now) {
 
 // Deletes rows from before that wall time, except those that another write has locked. Returns true if more may remain.
 static bool forget_old(struct node *n, struct arena *a, struct write *w, int64_t before_ms) {
-  bson_t *filter = arena_bson(a), range;
+  bson_t *filter = arena_bson(a);
   const bson_t **docs;
   BCON_APPEND(filter, "at", "{", "$lt", BCON_DATE_TIME(before_ms), "}");
   size_t old = local_find(n, a, DONE_NS, filter, NULL, AT_ONCE, &docs);

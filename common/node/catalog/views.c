@@ -240,8 +240,7 @@ static bool add_view(void *ctx, struct collection *c) {
   bson_t *doc = arena_bson(l->arena);
   BSON_APPEND_UTF8(doc, "_id", c->ns);
   bson_concat(doc, c->options);
-  l->docs = arena_grow(l->arena, l->docs, l->n, &l->cap, sizeof(const bson_t *));
-  l->docs[l->n++] = doc;
+  ARENA_PUSH(l->arena, l->docs, l->n, l->cap, doc);
   return true;
 }
 

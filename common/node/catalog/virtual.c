@@ -103,7 +103,7 @@ static bool open_own(struct virtual_scan *v, struct arena *a, const char *ns, st
 static int direction(const struct query *q) {
   bson_iter_t it;
   if (!q->sort) return q->natural < 0 ? -1 : 1;
-  if (bson_iter_init(&it, q->sort_spec) && bson_iter_next(&it) && !strcmp(bson_iter_key(&it), "ts")) {
+  if (doc_first(q->sort_spec, &it) && !strcmp(bson_iter_key(&it), "ts")) {
     int way = iter_i64(&it) < 0 ? -1 : 1;
     if (!bson_iter_next(&it)) return way;
   }
@@ -112,12 +112,11 @@ static int direction(const struct query *q) {
 
 static uint64_t earliest_time(const bson_t *filter) {
   bson_t part;
-  bson_iter_t it;
   uint64_t ts = 0;
   if (doc_timestamp(filter, "ts", &ts) ||
       (doc_doc(filter, "ts", &part) && (doc_timestamp(&part, "$gte", &ts) || doc_timestamp(&part, "$gt", &ts))))
     return ts;
-  for (bool more = doc_doc(filter, "$and", &part) && bson_iter_init(&it, &part); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(filter, "$and"); bson_iter_next(&it);) {
     const bson_t *each = ITER_DOC(&it);
     ts = earliest_time(each);
     if (ts) return ts;

@@ -23,8 +23,7 @@ static const bson_t *batch_body(struct arena *a, const struct bulk *b, size_t fr
   bson_append_utf8(body, write_command_name(kind), -1, coll, -1);
   BSON_APPEND_INT32(body, "stmtId", (int32_t)from);
   bson_concat(body, b->ns_options[b->ops[from].ns]);
-  for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
-    if (doc_get(b->r->body, shared[i], &it)) doc_append_iter(body, NULL, &it);
+  for (size_t i = 0; i < sizeof shared / sizeof *shared; i++) doc_append_field(body, NULL, b->r->body, shared[i]);
   if (kind != WRITE_INSERT && doc_get(b->r->body, "let", &it)) doc_append_iter(body, NULL, &it);
   struct bson_array list = BSON_ARRAY_BEGIN(body, write_statements_field(kind));
   for (size_t i = 0; i < n; i++) bson_array_add(&list, b->ops[from + i].as_sent);

@@ -31,9 +31,7 @@ static bool aggregate_through_views(struct request *r, bson_t *reply, struct err
 
 static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
   bson_t explained;
-  bson_iter_t first;
-  if (doc_doc(r->body, "explain", &explained) && bson_iter_init(&first, &explained) && bson_iter_next(&first) &&
-      !strcmp(bson_iter_key(&first), "bulkWrite"))
+  if (doc_doc(r->body, "explain", &explained) && !strcmp(doc_first_key(&explained), "bulkWrite"))
     return bulk_explain(r, &explained, explain_run, reply, err);
   return map_reduce_explained(request_node(r)->dispatcher, r, err) && views_run(r, reply, err, explain_run);
 }

@@ -53,8 +53,7 @@ static void add(struct own_documents *d, const char *ns, const bson_t *doc) {
   __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
   id_key(&key, ns, doc);
   (void)map_put(d->ids, key.data, key.len, d);
-  d->all = array_grow(d->all, &d->cap, d->n + 1, sizeof *d->all);
-  d->all[d->n++] = (struct own){.ns = bson_strdup(ns), .doc = bson_copy(doc)};
+  ARRAY_PUSH(d->all, d->n, d->cap, (struct own){.ns = bson_strdup(ns), .doc = bson_copy(doc)});
   d->bytes += doc->len;
 }
 

@@ -100,8 +100,7 @@ static enum step least_row(struct batch *b, struct collection **c, const struct 
       return STEP_FAILED;
     struct key now = {key.data, key.len}, least = {best.data, best.len};
     if (*found && key_compare(now, least) >= 0) continue;
-    buf_clear(&best);
-    buf_add(&best, key.data, key.len);
+    buf_set(&best, key.data, key.len);
     *row = (struct exec_row){.file = at.file, .rid = at.rid};
     *found = true;
   }

@@ -25,8 +25,7 @@ static EVP_MD_CTX *md5_begin(struct arena *a, struct error *err) {
   EVP_MD_CTX *md5 = EVP_MD_CTX_new();
   arena_on_free(a, md5_free, md5);
   if (md5 && EVP_DigestInit_ex(md5, EVP_md5(), NULL)) return md5;
-  error_set(err, ERR_OperationFailed, "this system's OpenSSL has no MD5");
-  return NULL;
+  return error_null(err, ERR_OperationFailed, "this system's OpenSSL has no MD5");
 }
 
 static void md5_end(EVP_MD_CTX *md5, char text[MD5_TEXT]) {
@@ -62,8 +61,7 @@ struct hashed {
 
 static bool add_name(struct hashed *h, const char *name) {
   if (map_count(h->wanted) && !map_gets(h->wanted, name)) return false;
-  h->names = arena_grow(h->r->op->arena, h->names, h->n, &h->cap, sizeof *h->names);
-  h->names[h->n++] = arena_strdup(h->r->op->arena, name);
+  ARENA_PUSH(h->r->op->arena, h->names, h->n, h->cap, arena_strdup(h->r->op->arena, name));
   return true;
 }
 

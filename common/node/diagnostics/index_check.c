@@ -199,8 +199,7 @@ static bool subtract_row(struct checker *x, struct index_findings *f, const stru
   bool repeated = f->keys > 1 && key_compare(row->key, (struct key){x->previous.data, x->previous.len}) == 0;
   if (repeated && key_is_duplicated(x->c, f->index, row->key, row->rid, &other))
     note_duplicate(x, f, row->key, row->traits);
-  buf_clear(&x->previous);
-  buf_add(&x->previous, row->key.data, row->key.len);
+  buf_set(&x->previous, row->key.data, row->key.len);
   return true;
 }
 

@@ -26,17 +26,13 @@ bool stats_scale(const bson_t *doc, int64_t *scale, struct error *err) {
 }
 
 static void append_index_sizes(const struct collection *c, int64_t scale, bson_t *out) {
-  bson_t sizes, building;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(out, "indexBuilds", &building);
+  bson_t sizes;
+  struct bson_array building = BSON_ARRAY_BEGIN(out, "indexBuilds");
   for (size_t i = 0; i < c->n_indexes; i++) {
     if (c->indexes[i]->ready) continue;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n++, &key, text, sizeof text);
-    BSON_APPEND_UTF8(&building, key, c->indexes[i]->name);
+    bson_array_add_str(&building, c->indexes[i]->name);
   }
-  bson_append_array_end(out, &building);
+  bson_array_end(out, &building);
   BSON_APPEND_DOCUMENT_BEGIN(out, "indexDetails", &sizes);
   for (size_t i = 0; i < c->n_indexes; i++)
     if (!index_is_internal(c, c->indexes[i])) BCON_APPEND(&sizes, c->indexes[i]->name, "{", "type", "sqlite", "}");

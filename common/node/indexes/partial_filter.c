@@ -24,8 +24,7 @@ static void add_clauses(struct arena *a, const struct collation *collation, cons
   struct key *clauses = NULL;
   size_t n = 0, cap = 0;
   for (bson_iter_t it = iter_children(list); bson_iter_next(&it);) {
-    clauses = arena_grow(a, clauses, n, &cap, sizeof *clauses);
-    clauses[n++] = meaning_of(a, collation, iter_child(a, &it));
+    ARENA_PUSH(a, clauses, n, cap, meaning_of(a, collation, iter_child(a, &it)));
   }
   if (n > 1) qsort(clauses, n, sizeof *clauses, compare_keys);
   if (n != 1) add_name(to, bson_iter_key(list));

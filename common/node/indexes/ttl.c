@@ -104,7 +104,7 @@ static struct key date_key(struct arena *a, int64_t ms, bool descending) {
 // All dates up to `until`, and no other values. Of an array each date has its key, so that the earliest one counts.
 static struct key_range dates_until(struct arena *a, const struct index *i, int64_t until) {
   bson_iter_t field;
-  bool descending = bson_iter_init(&field, i->key) && bson_iter_next(&field) && iter_i64(&field) < 0;
+  bool descending = doc_first(i->key, &field) && iter_i64(&field) < 0;
   struct key first = date_key(a, INT64_MIN, descending), last = date_key(a, until, descending);
   return (struct key_range){.low = descending ? last : first, .high = key_prefix_end(a, descending ? first : last)};
 }
@@ -205,7 +205,7 @@ static bool collect(void *ctx, struct collection *c) {
     const struct index *x = c->indexes[i];
     if (!x->ready || index_expiry_seconds(c, x) < 0) continue;
     bson_iter_t field;
-    if (!bson_iter_init(&field, x->key) || !bson_iter_next(&field) || BSON_ITER_HOLDS_UTF8(&field)) {
+    if (!doc_first(x->key, &field) || BSON_ITER_HOLDS_UTF8(&field)) {
       p->m->skipped++; // the hash of a date does not tell when it was
       continue;
     }

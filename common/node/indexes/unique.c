@@ -3,6 +3,7 @@
 // Keys that are taken and keys that are freed are locked until the change is applied: nobody else evaluates against
 // them meanwhile, and a later statement of the same batch waits until it sees them as they will be.
 #include "common/base/hex.h"
+#include "common/bson/doc_array.h"
 #include "common/node/crud/write_batch.h"
 
 #include <stdlib.h>
@@ -118,14 +119,10 @@ static void add_sort_key(struct arena *a, const struct collation *c, const char 
 }
 
 static const bson_t *collated_values(struct arena *a, const struct index *i, const bson_t *values, bson_t *extra) {
-  bson_t *shown = arena_bson(a), *hex = arena_bson(a), flags;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(extra, "hexEncoded", &flags);
+  bson_t *shown = arena_bson(a), *hex = arena_bson(a);
+  struct bson_array flags = BSON_ARRAY_BEGIN(extra, "hexEncoded");
   for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
-    char buffer[16];
-    const char *name;
-    bson_uint32_to_string(n++, &name, buffer, sizeof buffer);
-    BSON_APPEND_BOOL(&flags, name, BSON_ITER_HOLDS_UTF8(&it));
+    bson_array_add_value(&flags, value_bool(BSON_ITER_HOLDS_UTF8(&it)));
     if (BSON_ITER_HOLDS_UTF8(&it)) {
       add_sort_key(a, i->form->collation, bson_iter_key(&it), bson_iter_value(&it), shown, hex);
     } else {
@@ -133,7 +130,7 @@ static const bson_t *collated_values(struct arena *a, const struct index *i, con
       doc_append_iter(hex, NULL, &it);
     }
   }
-  bson_append_array_end(extra, &flags);
+  bson_array_end(extra, &flags);
   BSON_APPEND_DOCUMENT(extra, "keyValue", hex);
   BSON_APPEND_DOCUMENT(extra, "collation", collation_spec(a, i->form->collation));
   return shown;

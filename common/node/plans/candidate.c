@@ -224,8 +224,7 @@ static void consider_order(const struct planning *g, struct candidate *c) {
 static bool is_beside_the_point(const struct query *q, const struct index *index) {
   bson_iter_t first;
   if (!index->form->plain || q->sort || q->distinct) return false;
-  return bson_iter_init(&first, index->key) && bson_iter_next(&first) &&
-         !match_may_bound(q->match, bson_iter_key(&first));
+  return doc_first(index->key, &first) && !match_may_bound(q->match, bson_iter_key(&first));
 }
 
 bool candidate_consider(const struct planning *g, const struct index *index, bool hinted, size_t choice,

@@ -283,10 +283,9 @@ static const bson_t *as_statement(struct arena *a, const bson_t *command) {
                                          {"arrayFilters", "arrayFilters"},
                                          {"collation", "collation"}};
   bson_t *statement = arena_bson(a), none = BSON_INITIALIZER;
-  bson_iter_t it;
   if (!doc_has(command, "query")) BSON_APPEND_DOCUMENT(statement, "q", &none);
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (doc_get(command, names[i][0], &it)) doc_append_iter(statement, names[i][1], &it);
+    doc_append_field(statement, names[i][1], command, names[i][0]);
   }
   return statement;
 }
@@ -457,7 +456,7 @@ bool explain_command(struct request *r, const bson_t *command, const char *verbo
   x->reply = reply;
   x->begun_us = clock_mono_us();
   bson_iter_t first;
-  if (!bson_iter_init(&first, command) || !bson_iter_next(&first)) {
+  if (!doc_first(command, &first)) {
     return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
   }
   take_inner_version(x->r, command);

@@ -121,8 +121,7 @@ static struct key key_of(const struct buf *b) {
 
 static void keep_head(struct plan_rows *r, const struct plan_row *row) {
   struct head *h = &r->heads[r->at];
-  buf_clear(&h->key);
-  buf_add(&h->key, row->at.key.data, row->at.key.len);
+  buf_set(&h->key, row->at.key.data, row->at.key.len);
   h->row = row->at;
   h->row.key = key_of(&h->key);
   if (row->at.traits) {

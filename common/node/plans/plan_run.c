@@ -183,8 +183,7 @@ static bool is_repeated(const struct plan_run *r, struct key key) {
 static void exclude_series(struct plan_run *r, struct key key, const bson_t *doc) {
   const struct match *filter = r->plan->series_filter;
   if (match_doc(filter, doc) || !match_ok(filter, NULL)) return;
-  buf_clear(&r->value);
-  buf_add(&r->value, key.data, key_field_length(key, r->plan->bounds.fields[0].direction < 0));
+  buf_set(&r->value, key.data, key_field_length(key, r->plan->bounds.fields[0].direction < 0));
 }
 
 // --- keys ---

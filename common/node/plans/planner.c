@@ -194,8 +194,7 @@ static struct key encode_end(struct arena *a, const bson_t *end, const struct in
 }
 
 static bool has_strings(const bson_t *end) {
-  bson_iter_t it;
-  for (bool more = end && bson_iter_init(&it, end); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(end); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it) || BSON_ITER_HOLDS_SYMBOL(&it) || BSON_ITER_HOLDS_DOCUMENT(&it) ||
         BSON_ITER_HOLDS_ARRAY(&it))
       return true;

@@ -40,9 +40,9 @@ struct trial *trial_open(struct run_context *x, const struct plan *p, struct err
 static void keep(struct trial *t, struct entrant *e, const struct exec_row *row) {
   struct arena *a = t->x->arena;
   t->kept_bytes += row->doc->len + sizeof(bson_t);
-  e->kept = arena_grow(a, e->kept, e->n_kept, &e->room, sizeof *e->kept);
-  e->kept[e->n_kept++] = (struct exec_row){
-      t->kept_bytes <= (size_t)tunables.trial_kept_bytes ? doc_copy(a, row->doc) : NULL, row->file, row->rid};
+  ARENA_PUSH(a, e->kept, e->n_kept, e->room,
+             (struct exec_row){t->kept_bytes <= (size_t)tunables.trial_kept_bytes ? doc_copy(a, row->doc) : NULL,
+                               row->file, row->rid});
 }
 
 static size_t useful_rows(const struct entrant *e) {

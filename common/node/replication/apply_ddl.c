@@ -153,7 +153,7 @@ static bool apply_coll_mod(const struct replay *x, const bson_t *command) {
 
 bool apply_ddl(struct request *r, const struct oplog_operation *o, replay_command_fn run, struct error *err) {
   bson_iter_t first;
-  if (!bson_iter_init(&first, o->command) || !bson_iter_next(&first)) return true;
+  if (!doc_first(o->command, &first)) return true;
   const char *name = bson_iter_key(&first);
   const char *ns = arena_printf(r->op->arena, "%s.%s", o->db, doc_str(o->command, name, ""));
   const struct replay x = {r, request_node(r), o, ns, run, err};

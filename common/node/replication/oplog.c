@@ -229,7 +229,7 @@ static void add_rename(struct conversion *x, const struct change *change) {
 }
 
 static void add_drop_database(struct conversion *x, const char *db) {
-  bson_t o, *doc = begin(x, "c", arena_printf(x->arena, "%s.$cmd", db), NULL);
+  bson_t *doc = begin(x, "c", arena_printf(x->arena, "%s.$cmd", db), NULL);
   BCON_APPEND(doc, "o", "{", "dropDatabase", BCON_INT32(1), "}");
 }
 

@@ -276,19 +276,11 @@ void cursor_rename(struct node *n, const bson_t *reply, const char *ns) {
 static struct cursor *find_for_get_more(struct request *r, int64_t id, const char *ns, struct error *err) {
   struct node *n = request_node(r);
   struct cursor *c = map_get(n->cursors->by_id, &id, sizeof id);
-  if (!c) {
-    error_set(err, ERR_CursorNotFound, "cursor id %lld not found", (long long)id);
-    return NULL;
-  }
-  if (c->user) {
-    error_set(err, ERR_CursorInUse, "cursor id %lld is already in use", (long long)id);
-    return NULL;
-  }
-  if (strcmp(c->ns, ns)) {
-    error_set(err, ERR_Unauthorized,
-              "Requested getMore on namespace '%s', but cursor belongs to a different namespace %s", ns, c->ns);
-    return NULL;
-  }
+  if (!c) return error_null(err, ERR_CursorNotFound, "cursor id %lld not found", (long long)id);
+  if (c->user) return error_null(err, ERR_CursorInUse, "cursor id %lld is already in use", (long long)id);
+  if (strcmp(c->ns, ns))
+    return error_null(err, ERR_Unauthorized,
+                      "Requested getMore on namespace '%s', but cursor belongs to a different namespace %s", ns, c->ns);
   struct cursor_session own = {id, c->has_lsid ? c->lsid : NULL, c->txn_number};
   return cursor_session_check(&own, r, r->transaction ? r->txn_number : -1, SESSION_ERRORS_OF_MEMBER, err) ? c : NULL;
 }

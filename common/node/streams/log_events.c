@@ -112,8 +112,7 @@ static void append_image(bson_t *event, bool before, enum stream_images mode, co
 // --- documents ---
 
 static void put(struct log_events *x, const bson_t *event) {
-  x->list = arena_grow(x->arena, x->list, x->n, &x->cap, sizeof *x->list);
-  x->list[x->n++] = event;
+  ARENA_PUSH(x->arena, x->list, x->n, x->cap, event);
 }
 
 // Compares the event at hand with the start of the stream.

@@ -105,8 +105,7 @@ struct sources {
 static bool add_source(void *sources, struct arena *a, const bson_t *exported) {
   struct sources *s = sources;
   if (map_puts(s->ids, doc_str(exported, "id", ""), s)) return false;
-  s->histories = arena_grow(a, s->histories, s->n, &s->capacity, sizeof(const bson_t *));
-  s->histories[s->n++] = doc_copy(a, part_at(a, exported, "history"));
+  ARENA_PUSH(a, s->histories, s->n, s->capacity, doc_copy(a, part_at(a, exported, "history")));
   return true;
 }
 

@@ -130,8 +130,7 @@ static void visit_records(struct prepared_set *s, struct collection *c, bool loa
   struct scan_row row;
   struct error ignored; // the internal database is always open
   while (scan_next(scan, &row, &ignored)) {
-    buf_clear(&key);
-    buf_add(&key, &row.rid, sizeof row.rid);
+    buf_set(&key, &row.rid, sizeof row.rid);
     buf_add(&key, row.key.data, row.key.len);
     struct cached *found = map_get(s->by_record, key.data, key.len);
     const bson_t *record = found || !load_new ? NULL : scan_document(scan, &row);

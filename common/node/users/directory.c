@@ -127,10 +127,10 @@ bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *f
 
 bool edit_put(struct edit *e, const char *ns, const bson_t *old) {
   bson_t *doc = arena_bson(e->arena);
-  bson_iter_t it, other;
-  for (bool any = old && bson_iter_init(&it, old); any && bson_iter_next(&it);)
+  bson_iter_t other;
+  for (bson_iter_t it = doc_iter(old); bson_iter_next(&it);)
     doc_append_iter(doc, NULL, doc_get(e->fields, bson_iter_key(&it), &other) ? &other : &it);
-  for (bson_iter_init(&it, e->fields); bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(e->fields); bson_iter_next(&it);)
     if (!doc_has(doc, bson_iter_key(&it))) doc_append_iter(doc, NULL, &it);
   bson_reinit(e->fields);
   if (doc->len > DOC_MAX_BYTES || !doc_nests_within(bson_get_data(doc), doc->len, DOC_MAX_STORED_DEPTH))

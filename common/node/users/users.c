@@ -27,8 +27,7 @@ static struct shown shown_by(const bson_t *command) {
 }
 
 static void copy_field(const bson_t *from, const char *field, bson_t *to) {
-  bson_iter_t it;
-  if (doc_get(from, field, &it)) doc_append_iter(to, NULL, &it);
+  doc_append_field(to, NULL, from, field);
 }
 
 static void list_of(const bson_t *doc, const char *field, bson_t *view) {

@@ -53,8 +53,7 @@ bson_value_t array_select(struct evaluation *v, const bson_value_t *array, struc
     if (element.value_type == BSON_TYPE_INT32) c.number = element.value.v_int32;
     if (element.value_type == BSON_TYPE_DOUBLE) c.number = element.value.v_double;
     if (has_dropped && compare_candidates(&c, &list[s.limit - 1], &o) >= 0) continue;
-    list = arena_grow(v->scratch, list, n, &capacity, sizeof *list);
-    list[n++] = c;
+    ARENA_PUSH(v->scratch, list, n, capacity, c);
     if (n / 2 < s.limit) continue;
     sort_candidates(v, &o, list, n);
     n = s.limit;

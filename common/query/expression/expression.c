@@ -99,9 +99,7 @@ struct variables *variables_new(struct arena *a, const bson_t *let, int64_t now_
   if (!memory_check(err)) return NULL; // every filter and stage of a command copies `let`
   vars->let = doc_copy(a, let);
   struct expr_parser p = {.arena = a, .vars = vars, .err = err};
-  bson_iter_t it;
-  if (!bson_iter_init(&it, vars->let)) return vars;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(vars->let); bson_iter_next(&it);) {
     if (!check_let_name(&p, bson_iter_key(&it))) return NULL;
   }
   return vars;
@@ -243,10 +241,7 @@ static struct expression *parse_field_path(struct expr_parser *p, const char *pa
   e->eval = eval_path;
   e->reads_field = !read_bound(p, "CURRENT", e);
   if (e->reads_field && !document_there(p)) return NULL;
-  if (!*path) {
-    error_set(p->err, 16872, "'$' by itself is not a valid FieldPath");
-    return NULL;
-  }
+  if (!*path) return error_null(p->err, 16872, "'$' by itself is not a valid FieldPath");
   return parse_path(p, e, path) ? e : NULL;
 }
 
@@ -294,11 +289,9 @@ static struct expression *parse_system_variable(struct expr_parser *p, const cha
     const char *known[] = {"CLUSTER_TIME", "SEARCH_META", "USER_ROLES", "JS_SCOPE"};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
       if (strcmp(name, known[i]) != 0) continue;
-      error_set(p->err, ERR_CommandNotSupported, "the variable $$%s is not supported here", name);
-      return NULL;
+      return error_null(p->err, ERR_CommandNotSupported, "the variable $$%s is not supported here", name);
     }
-    error_set(p->err, 17276, "Use of undefined variable: %s", name);
-    return NULL;
+    return error_null(p->err, 17276, "Use of undefined variable: %s", name);
   }
   return e;
 }
@@ -318,14 +311,8 @@ static struct expression *parse_variable(struct expr_parser *p, const char *text
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   size_t len = strcspn(text, ".");
   const char *name = arena_strndup(p->arena, text, len);
-  if (!len) {
-    error_set(p->err, ERR_FailedToParse, "empty variable names are not allowed");
-    return NULL;
-  }
-  if (text[len] == '.' && !text[len + 1]) {
-    error_set(p->err, 40353, "FieldPath must not end with a '.'.");
-    return NULL;
-  }
+  if (!len) return error_null(p->err, ERR_FailedToParse, "empty variable names are not allowed");
+  if (text[len] == '.' && !text[len + 1]) return error_null(p->err, 40353, "FieldPath must not end with a '.'.");
   if (!parse_path(p, e, text[len] ? text + len + 1 : "")) return NULL;
   if (read_bound(p, name, e)) return e;
   if (p->vars->let && doc_value(p->vars->let, name, &e->constant)) {
@@ -385,14 +372,10 @@ static struct expression *parse_object(struct expr_parser *p, const bson_value_t
   e->names = arena_alloc(p->arena, n * sizeof *e->names);
   for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); e->n++) {
     const char *name = bson_iter_key(&it);
-    if (!*name) {
-      error_set(p->err, 15998, "FieldPath field names may not be empty strings.");
-      return NULL;
-    }
-    if (strchr(name, '.')) {
-      error_set(p->err, 16412, "FieldPath field names may not contain '.'. Consider using $getField or $setField.");
-      return NULL;
-    }
+    if (!*name) return error_null(p->err, 15998, "FieldPath field names may not be empty strings.");
+    if (strchr(name, '.'))
+      return error_null(p->err, 16412,
+                        "FieldPath field names may not contain '.'. Consider using $getField or $setField.");
     if (!path_check(name, p->err)) return NULL;
     e->names[e->n] = arena_strdup(p->arena, name);
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
@@ -518,13 +501,11 @@ static void add_caches(struct expr_parser *p, const struct expression *e) {
 
 static struct expression *parse_operator(struct expr_parser *p, const char *name, const bson_value_t *spec) {
   const struct expr_operator *op = expr_operator_find(name);
-  if (!op) {
-    error_set(p->err, ERR_InvalidPipelineOperator, "Unrecognized expression '%s'%s", name,
-              strncmp(name, "$_internal", strlen("$_internal")) != 0
-                  ? ""
-                  : ". MongoDB's internal expressions are not supported");
-    return NULL;
-  }
+  if (!op)
+    return error_null(p->err, ERR_InvalidPipelineOperator, "Unrecognized expression '%s'%s", name,
+                      strncmp(name, "$_internal", strlen("$_internal")) != 0
+                          ? ""
+                          : ". MongoDB's internal expressions are not supported");
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->op = op;
   e->eval = op->eval ? op->eval : eval_call;
@@ -550,11 +531,9 @@ struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec) {
   if (!value_is_doc(spec)) return expr_constant(p->arena, value_copy(p->arena, spec));
   bson_iter_t it;
   if (!value_iter(spec, &it) || !bson_iter_next(&it) || bson_iter_key(&it)[0] != '$') return parse_object(p, spec);
-  if (array_length(spec) != 1) {
-    error_set(p->err, 15983, "an object representing an expression must have exactly one field: %s",
-              value_text(p->arena, spec));
-    return NULL;
-  }
+  if (array_length(spec) != 1)
+    return error_null(p->err, 15983, "an object representing an expression must have exactly one field: %s",
+                      value_text(p->arena, spec));
   return parse_operator(p, bson_iter_key(&it), bson_iter_value(&it));
 }
 

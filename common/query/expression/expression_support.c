@@ -192,8 +192,7 @@ void object_set(struct object_builder *b, const char *name, const bson_value_t *
     field->value = *v;
     return;
   }
-  b->fields = arena_grow(b->v->scratch, b->fields, b->n, &b->cap, sizeof *b->fields);
-  b->fields[b->n++] = (struct object_field){name, *v};
+  ARENA_PUSH(b->v->scratch, b->fields, b->n, b->cap, (struct object_field){name, *v});
   if (b->places) {
     remember_place(b, b->n - 1);
   } else if (b->n == FEW) {

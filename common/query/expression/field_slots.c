@@ -111,8 +111,7 @@ static void find_references(struct references *found, struct expression *e) {
   if (!e || found->n == MAX_REFERENCES || ++found->visits > MAX_VISITS) return;
   for (size_t i = 0; e->args && i < e->n && found->visits < MAX_VISITS; i++) find_references(found, e->args[i]);
   if (!e->reads_field || e->op || e->args || !e->n || e->n > MAX_DEPTH) return;
-  found->paths = arena_grow(found->arena, found->paths, found->n, &found->capacity, sizeof(struct expression *));
-  found->paths[found->n++] = e;
+  ARENA_PUSH(found->arena, found->paths, found->n, found->capacity, e);
 }
 
 static struct slot *add_child(struct arena *a, struct slot *parent, const char *name) {

@@ -31,8 +31,7 @@ static bool read_place(const bson_value_t *v, struct lnglat *out, struct error *
 }
 
 static size_t count_elements(const bson_value_t *array) {
-  size_t n = 0;
-  for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) n++;
+  size_t n = value_count(array);
   return n;
 }
 

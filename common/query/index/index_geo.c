@@ -22,8 +22,7 @@ struct values { // of one field of the key, encoded
 static void add_value(struct arena *a, struct values *to, const bson_value_t *v, bool descending) {
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
   key_append(&encoded, v, descending);
-  to->list = arena_grow(a, to->list, to->n, &to->cap, sizeof *to->list);
-  to->list[to->n++] = key_copy(a, &encoded);
+  ARENA_PUSH(a, to->list, to->n, to->cap, key_copy(a, &encoded));
 }
 
 // Each value of each field with each of the others.

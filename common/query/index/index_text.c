@@ -19,10 +19,8 @@ static const bson_t *stored_key(struct arena *a, const bson_t *key, struct error
   if (doc_has(key, "_fts")) return key;
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     bool text = BSON_ITER_HOLDS_UTF8(&it);
-    if (text && at == BEHIND) {
-      error_set(err, ERR_CannotCreateIndex, "'text' fields in index must all be adjacent");
-      return NULL;
-    }
+    if (text && at == BEHIND)
+      return error_null(err, ERR_CannotCreateIndex, "'text' fields in index must all be adjacent");
     if (text && at == BEFORE) {
       BSON_APPEND_UTF8(out, "_fts", "text");
       BSON_APPEND_INT32(out, "_ftsx", 1);

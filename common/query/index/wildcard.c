@@ -80,8 +80,7 @@ static void add_paths(struct arena *a, struct wildcard *w, const char *prefix, c
     } else if (!strcmp(path, "_id")) {
       w->id = bson_iter_as_bool(&it);
     } else {
-      w->paths = arena_grow(a, w->paths, w->n, &w->cap, sizeof *w->paths);
-      w->paths[w->n++] = (struct chosen_path){path, bson_iter_as_bool(&it)};
+      ARENA_PUSH(a, w->paths, w->n, w->cap, (struct chosen_path){path, bson_iter_as_bool(&it)});
       w->includes = bson_iter_as_bool(&it);
     }
   }
@@ -288,15 +287,10 @@ static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *
 static const char *check_fields(struct arena *a, const bson_t *key, struct error *err) {
   const char *wild = NULL;
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
-    if (BSON_ITER_HOLDS_UTF8(&it)) {
-      error_set(err, ERR_CannotCreateIndex, "Can't use more than one index plugin for a single index.");
-      return NULL;
-    }
+    if (BSON_ITER_HOLDS_UTF8(&it))
+      return error_null(err, ERR_CannotCreateIndex, "Can't use more than one index plugin for a single index.");
     if (!is_wild(&it)) continue;
-    if (wild) {
-      error_set(err, 7246201, "Index Key can contain only one wildcard index field");
-      return NULL;
-    }
+    if (wild) return error_null(err, 7246201, "Index Key can contain only one wildcard index field");
     wild = bson_iter_key(&it);
   }
   const char *below = arena_strndup(a, wild, strlen(wild) - strlen("**") - 1);
@@ -304,11 +298,11 @@ static const char *check_fields(struct arena *a, const bson_t *key, struct error
   below = arena_strndup(a, below, strlen(below) - 1);
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (is_wild(&it) || !is_below(bson_iter_key(&it), below)) continue;
-    error_set(err, 7246204,
-              "A wildcard index field should not overlap with and index key fields if wildcard projection is empty, "
-              "however '%s' is overlapping with the wildcard index field.",
-              bson_iter_key(&it));
-    return NULL;
+    return error_null(
+        err, 7246204,
+        "A wildcard index field should not overlap with and index key fields if wildcard projection is empty, "
+        "however '%s' is overlapping with the wildcard index field.",
+        bson_iter_key(&it));
   }
   return wild;
 }
@@ -316,7 +310,6 @@ static const char *check_fields(struct arena *a, const bson_t *key, struct error
 static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   static const char *const refused[] = {"unique", "sparse", "prepareUnique"};
   bson_t key;
-  bson_iter_t it;
   if (!doc_doc(spec, "key", &key)) return true;
   const char *field = check_fields(a, &key, err);
   if (!field) return false;
@@ -328,7 +321,7 @@ static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct e
   if (doc_i64(spec, "v", 2) == 1)
     return error_set(err, ERR_CannotCreateIndex, "Index type 'wildcard' is not allowed with index version v: 1");
   if (!check_projection(a, spec, &key, field, err)) return false;
-  if (doc_get(spec, "wildcardProjection", &it)) doc_append_iter(made, NULL, &it);
+  doc_append_field(made, NULL, spec, "wildcardProjection");
   return true;
 }
 

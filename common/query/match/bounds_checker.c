@@ -45,8 +45,7 @@ bool sieve_passes(const struct sieve *s, struct key key, bool backward, struct b
       at += value.len;
       continue;
     }
-    buf_clear(next);
-    buf_add(next, key.data, at);
+    buf_set(next, key.data, at);
     if (backward && r) buf_add(next, f->ranges[r - 1].high.data, f->ranges[r - 1].high.len);
     if (!backward && r < f->n) buf_add(next, f->ranges[r].low.data, f->ranges[r].low.len);
     if (!backward && r == f->n) buf_add_byte(next, 0xFF); // no value begins so

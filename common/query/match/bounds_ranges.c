@@ -1,4 +1,5 @@
 // Bounds as ranges of encoded keys for a scan, and as text for explain.
+#include "common/bson/doc_array.h"
 #include "common/query/match/bounds.h"
 
 #include <math.h>
@@ -68,8 +69,7 @@ bool bounds_join_ranges(const struct index_bounds *b, size_t limit) {
 // the starts of the fields behind it. key: memory for the work, from call to call.
 static struct key range_low(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
                             const struct interval *from, struct buf *key) {
-  buf_clear(key);
-  buf_add(key, prefix->data, prefix->len);
+  buf_set(key, prefix->data, prefix->len);
   bool inclusive = true;
   for (size_t i = m; i < b->n_fields && inclusive; i++) {
     const struct field_bounds *f = &b->fields[i];
@@ -83,8 +83,7 @@ static struct key range_low(struct arena *a, const struct index_bounds *b, const
 
 static struct key range_high(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
                              const struct interval *to, struct buf *key) {
-  buf_clear(key);
-  buf_add(key, prefix->data, prefix->len);
+  buf_set(key, prefix->data, prefix->len);
   bool inclusive = true;
   for (size_t i = m; i < b->n_fields && inclusive; i++) {
     const struct field_bounds *f = &b->fields[i];
@@ -144,8 +143,7 @@ void bounds_describe(const struct index_bounds *b, bson_t *out) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   for (size_t i = 0; i < b->n_fields; i++) {
     const struct field_bounds *f = &b->fields[i];
-    bson_t list;
-    bson_append_array_begin(out, f->path, -1, &list);
+    struct bson_array list = BSON_ARRAY_BEGIN(out, f->path);
     for (size_t k = 0; k < f->n; k++) {
       __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
       const struct interval *at = in_scan_order(f, k);
@@ -157,11 +155,8 @@ void bounds_describe(const struct index_bounds *b, bson_t *out) {
       add_value(a, &text, end);
       buf_printf(&text, "%c", end_inclusive ? ']' : ')');
       make_utf8(&text);
-      char index[16];
-      const char *key;
-      bson_uint32_to_string((uint32_t)k, &key, index, sizeof index);
-      bson_append_utf8(&list, key, -1, buf_str(&text), (int)text.len);
+      bson_append_utf8(list.bson, bson_array_next_key(&list), -1, buf_str(&text), (int)text.len);
     }
-    bson_append_array_end(out, &list);
+    bson_array_end(out, &list);
   }
 }

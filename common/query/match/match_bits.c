@@ -13,8 +13,7 @@ static int compare_positions(const void *a, const void *b) {
 }
 
 static bool positions_of_array(struct match_parser *p, const bson_value_t *arg, struct bits_test *out) {
-  size_t entries = 0;
-  for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) entries++;
+  size_t entries = value_count(arg);
   out->positions = arena_alloc(p->arena, entries * sizeof *out->positions);
   for (bson_iter_t it = value_elements(arg); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);

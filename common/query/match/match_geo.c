@@ -49,8 +49,7 @@ static bool read_shape(const struct match_leaf *l, struct geometry *out) {
 bool match_parse_geo(const struct match_leaf *l) {
   struct error *err = l->p->err;
   bool within = strcmp(l->op->name, "$geoIntersects") != 0;
-  size_t siblings = 0;
-  for (bson_iter_t it = value_elements(l->context); bson_iter_next(&it);) siblings++;
+  size_t siblings = value_count(l->context);
   if (siblings > 1) return error_set(err, ERR_BadValue, "%s cannot be combined with other operators", l->op->name);
   struct geometry *shape = arena_zalloc(l->p->arena, sizeof *shape);
   if (!read_shape(l, shape)) return false;

@@ -1,4 +1,5 @@
 // What a filter says, for those who plan by it: the equalities it demands, and its normal form for explain.
+#include "common/bson/doc_array.h"
 #include "common/query/match/match_internal.h"
 
 #include <stdlib.h>
@@ -155,30 +156,21 @@ static void append_positions(const struct match_node *n, bson_t *out) {
 }
 
 static void append_types(const struct match_node *n, bson_t *out) {
-  bson_t array;
-  uint32_t count = 0;
-  bson_append_array_begin(out, n->name, -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(out, n->name);
   for (int code = -1; code <= 127; code++) {
     bson_type_t type;
-    char key[16];
-    const char *k;
     if (!type_from_number(code, &type) || !(n->types & type_bit(type))) continue;
-    bson_uint32_to_string(count++, &k, key, sizeof key);
-    bson_append_int32(&array, k, -1, code);
+    bson_array_add_value(&array, value_int32(code));
   }
-  bson_append_array_end(out, &array);
+  bson_array_end(out, &array);
 }
 
 static void append_in(const struct match_node *n, bson_t *out) {
-  bson_t array;
-  bson_append_array_begin(out, "$in", -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(out, "$in");
   for (size_t i = 0; i < n->n_in + n->n_regexes; i++) {
-    char key[16];
-    const char *k;
-    bson_uint32_to_string((uint32_t)i, &k, key, sizeof key);
-    doc_append_value(&array, k, i < n->n_in ? &n->in[i] : &n->regex_values[i - n->n_in]);
+    bson_array_add_value(&array, i < n->n_in ? n->in[i] : n->regex_values[i - n->n_in]);
   }
-  bson_append_array_end(out, &array);
+  bson_array_end(out, &array);
 }
 
 // Conditions on one path joined in one operator document.

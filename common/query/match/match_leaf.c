@@ -30,10 +30,7 @@ bool match_is_operator_doc(const bson_value_t *v) {
 }
 
 struct match_node *match_parse_equality(struct match_parser *p, const char *path, const bson_value_t *v) {
-  if (v->value_type == BSON_TYPE_UNDEFINED) {
-    error_set(p->err, ERR_BadValue, "cannot compare to undefined");
-    return NULL;
-  }
+  if (v->value_type == BSON_TYPE_UNDEFINED) return error_null(p->err, ERR_BadValue, "cannot compare to undefined");
   struct match_node *n = match_node_new(p, MATCH_EQ, "$eq", path);
   n->test = match_test_eq;
   n->value = *v;
@@ -157,10 +154,7 @@ static int compare_operands(const void *a, const void *b, void *collation) {
 
 static struct match_node *in_node(const struct match_leaf *l) {
   size_t entries = 0, regexes = 0;
-  if (!value_is_array(l->arg)) {
-    error_set(l->p->err, ERR_BadValue, "%s needs an array", l->op->name);
-    return NULL;
-  }
+  if (!value_is_array(l->arg)) return error_null(l->p->err, ERR_BadValue, "%s needs an array", l->op->name);
   for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it); entries++) regexes += BSON_ITER_HOLDS_REGEX(&it);
   struct match_node *n = match_node_new(l->p, MATCH_IN, "$in", l->path);
   n->value = *l->arg;
@@ -170,14 +164,9 @@ static struct match_node *in_node(const struct match_leaf *l) {
   for (bson_iter_t it = value_elements(l->arg); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);
     if (!budget_spend(n->runtime->budget, 2, l->p->err)) return NULL;
-    if (match_is_operator_doc(v)) {
-      error_set(l->p->err, ERR_BadValue, "cannot nest $ under %s", l->op->name);
-      return NULL;
-    }
-    if (v->value_type == BSON_TYPE_UNDEFINED) {
-      error_set(l->p->err, ERR_BadValue, "InMatchExpression equality cannot be undefined");
-      return NULL;
-    }
+    if (match_is_operator_doc(v)) return error_null(l->p->err, ERR_BadValue, "cannot nest $ under %s", l->op->name);
+    if (v->value_type == BSON_TYPE_UNDEFINED)
+      return error_null(l->p->err, ERR_BadValue, "InMatchExpression equality cannot be undefined");
     if (v->value_type == BSON_TYPE_REGEX) {
       const char *pattern = v->value.v_regex.regex;
       if (!add_regex(l->p, n, pattern, strlen(pattern), v->value.v_regex.options)) return NULL;

@@ -75,27 +75,19 @@ static bool same_equalities(const struct match_node *x, const struct match_node 
 }
 
 static struct match_node *parse_list(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
-  if (!value_is_array(arg)) {
-    error_set(p->err, ERR_BadValue, "%s argument must be an array", op->name);
-    return NULL;
-  }
+  if (!value_is_array(arg)) return error_null(p->err, ERR_BadValue, "%s argument must be an array", op->name);
   struct match_node *list = match_node_new(p, op->kind, op->name, NULL);
   size_t entries = 0;
   for (bson_iter_t it = value_elements(arg); bson_iter_next(&it); entries++) {
-    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
-      error_set(p->err, ERR_BadValue, "%s argument's entries must be objects", op->name);
-      return NULL;
-    }
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it))
+      return error_null(p->err, ERR_BadValue, "%s argument's entries must be objects", op->name);
     struct match_node *child = match_parse_object(p, bson_iter_value(&it));
     if (!child) return NULL;
     // An $or of identical branches is that branch, from which an upsert takes its fields.
     if (op->kind == MATCH_OR && list->n == 1 && same_equalities(list->children[0], child)) continue;
     match_node_add(p, list, child);
   }
-  if (entries == 0) {
-    error_set(p->err, ERR_BadValue, "%s argument must be a non-empty array", op->name);
-    return NULL;
-  }
+  if (entries == 0) return error_null(p->err, ERR_BadValue, "%s argument must be a non-empty array", op->name);
   if ((op->kind == MATCH_OR || op->kind == MATCH_NOR) && !join_equalities(p, list)) return NULL;
   return list->n == 1 && op->kind != MATCH_NOR ? list->children[0] : list;
 }
@@ -123,14 +115,9 @@ static bool add_implied(struct match_parser *p, struct match_node *to, const bso
 }
 
 static struct match_node *parse_expr(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
-  if (p->sub_document) {
-    error_set(p->err, ERR_BadValue, "$expr can only be applied to the top-level document");
-    return NULL;
-  }
-  if (p->options && p->options->no_expr) {
-    error_set(p->err, ERR_QueryFeatureNotAllowed, "$expr is not allowed in this context");
-    return NULL;
-  }
+  if (p->sub_document) return error_null(p->err, ERR_BadValue, "$expr can only be applied to the top-level document");
+  if (p->options && p->options->no_expr)
+    return error_null(p->err, ERR_QueryFeatureNotAllowed, "$expr is not allowed in this context");
   if (!p->variables) {
     int64_t now = p->options && p->options->now_ms ? p->options->now_ms : clock_wall_ms();
     p->variables = variables_new(p->arena, p->options ? p->options->let : NULL, now, p->err);
@@ -147,10 +134,8 @@ static struct match_node *parse_expr(struct match_parser *p, const struct pathle
 }
 
 static struct match_node *parse_schema(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
-  if (p->sub_document) {
-    error_set(p->err, ERR_BadValue, "$jsonSchema can only be applied to the top-level document");
-    return NULL;
-  }
+  if (p->sub_document)
+    return error_null(p->err, ERR_BadValue, "$jsonSchema can only be applied to the top-level document");
   struct match_node *n = match_node_new(p, MATCH_SCHEMA, op->name, NULL);
   n->value = *arg;
   n->schema_use = arena_zalloc(p->arena, sizeof *n->schema_use);
@@ -161,25 +146,18 @@ static struct match_node *parse_schema(struct match_parser *p, const struct path
 
 static struct match_node *parse_constant(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
   int64_t n;
-  if (!value_is_number(arg) || !value_is_integral(arg, &n) || n != 1) {
-    error_set(p->err, ERR_FailedToParse, "%s must be an integer value of 1", op->name);
-    return NULL;
-  }
+  if (!value_is_number(arg) || !value_is_integral(arg, &n) || n != 1)
+    return error_null(p->err, ERR_FailedToParse, "%s must be an integer value of 1", op->name);
   return match_node_new(p, op->kind, op->name, NULL);
 }
 
 // {$sampleRate: r}: true of each document with this chance.
 static struct match_node *parse_sample_rate(struct match_parser *p, const struct pathless *op,
                                             const bson_value_t *arg) {
-  if (!value_is_number(arg)) {
-    error_set(p->err, ERR_BadValue, "argument to $sampleRate must be a numeric type");
-    return NULL;
-  }
+  if (!value_is_number(arg)) return error_null(p->err, ERR_BadValue, "argument to $sampleRate must be a numeric type");
   double rate = value_double(arg);
-  if (!(rate >= 0 && rate <= 1)) {
-    error_set(p->err, ERR_BadValue, "numeric argument to $sampleRate must be in [0, 1]");
-    return NULL;
-  }
+  if (!(rate >= 0 && rate <= 1))
+    return error_null(p->err, ERR_BadValue, "numeric argument to $sampleRate must be in [0, 1]");
   bson_t *less = arena_bson(p->arena), pair, dice, none;
   bson_append_array_begin(less, "$lt", -1, &pair);
   bson_append_document_begin(&pair, "0", -1, &dice);
@@ -294,10 +272,7 @@ struct match_node *match_parse_object(struct match_parser *p, const bson_value_t
   struct match_node *root = match_node_new(p, MATCH_AND, "$and", NULL);
   bson_iter_t it;
   if (!budget_spend(p->runtime->budget, 5, p->err)) return NULL;
-  if (!value_iter(obj, &it)) {
-    error_set(p->err, ERR_InvalidBSON, "a filter is not a well-formed document");
-    return NULL;
-  }
+  if (!value_iter(obj, &it)) return error_null(p->err, ERR_InvalidBSON, "a filter is not a well-formed document");
   while (bson_iter_next(&it)) {
     if (!budget_check(p->runtime->budget, p->err) || !parse_element(p, &it, root)) return NULL;
   }
@@ -341,17 +316,12 @@ static struct match *parse(struct arena *a, const bson_t *filter, const struct m
   bson_value_t obj = value_raw(BSON_TYPE_DOCUMENT, bson_get_data(copy), copy->len);
   m->root = match_parse_object(&p, &obj);
   if (!m->root) return NULL;
-  if (tree_depth(m->root, 0) > MATCH_MAX_DEPTH) {
-    error_set(err, ERR_BadValue, "exceeded maximum query tree depth of %d", MATCH_MAX_DEPTH);
-    return NULL;
-  }
+  if (tree_depth(m->root, 0) > MATCH_MAX_DEPTH)
+    return error_null(err, ERR_BadValue, "exceeded maximum query tree depth of %d", MATCH_MAX_DEPTH);
   if (!match_check_near(m->root, err) || !match_check_text(m->root, err)) return NULL;
   bool in_or;
   struct text_query *text = match_text(m, &in_or);
-  if (text && match_near(m)) {
-    error_set(err, ERR_BadValue, "text and geoNear not allowed in same query");
-    return NULL;
-  }
+  if (text && match_near(m)) return error_null(err, ERR_BadValue, "text and geoNear not allowed in same query");
   if (o && o->metadata && text) o->metadata->given[META_SCORE] = true;
   if (o && o->metadata && match_near(m)) o->metadata->given[META_DISTANCE] = o->metadata->given[META_PLACE] = true;
   m->runtime->scripts = p.variables && p.variables->scripts;

@@ -3,10 +3,7 @@
 #include "common/query/text/text.h"
 
 struct match_node *match_parse_text(struct match_parser *p, const char *name, const bson_value_t *arg) {
-  if (p->sub_document) {
-    error_set(p->err, ERR_BadValue, "$text can only be applied to the top-level document");
-    return NULL;
-  }
+  if (p->sub_document) return error_null(p->err, ERR_BadValue, "$text can only be applied to the top-level document");
   struct match_node *n = match_node_new(p, MATCH_TEXT, name, "_fts"); // the place of words in the index's keys
   n->value = *arg;
   n->text = text_query_parse(p->arena, arg, p->err);

@@ -21,8 +21,7 @@ static void depend_on(struct dependencies *d, const char *path, size_t len) {
   for (size_t i = 0; i < d->n; i++) {
     if (strncmp(d->paths[i], path, len) == 0 && !d->paths[i][len]) return;
   }
-  d->paths = arena_grow(d->arena, d->paths, d->n, &d->cap, sizeof *d->paths);
-  d->paths[d->n++] = arena_strndup(d->arena, path, len);
+  ARENA_PUSH(d->arena, d->paths, d->n, d->cap, arena_strndup(d->arena, path, len));
   d->whole = d->n > MAX_PATHS;
 }
 

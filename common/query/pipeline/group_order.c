@@ -122,8 +122,7 @@ bool group_order_of(struct arena *a, const struct pipeline *p, const char *date_
   if (!x.found.paths || !(is_group ? take_group : take_group_ends)(&x, s)) return false;
   bson_iter_t by;
   const char *path = group_single_path(&id);
-  x.found.follows_sort = !x.needs_more && x.sort && path && bson_iter_init(&by, x.sort) && bson_iter_next(&by) &&
-                         !strcmp(bson_iter_key(&by), path);
+  x.found.follows_sort = !x.needs_more && x.sort && path && doc_first(x.sort, &by) && !strcmp(bson_iter_key(&by), path);
   *out = x.found;
   return out->order && !bson_empty(out->order);
 }

@@ -143,9 +143,8 @@ static void add_common(bson_t *to, const bson_t *command) {
                                      "bypassDocumentValidation",
                                      "writeConcern",
                                      NULL};
-  bson_iter_t it;
   for (size_t i = 0; same[i]; i++) {
-    if (doc_get(command, same[i], &it)) doc_append_iter(to, NULL, &it);
+    doc_append_field(to, NULL, command, same[i]);
   }
 }
 
@@ -162,19 +161,17 @@ static void add_cursor(bson_t *to, const bson_t *command) {
 }
 
 static const char *name_of(const bson_t *command) {
-  bson_iter_t first;
-  return bson_iter_init(&first, command) && bson_iter_next(&first) ? bson_iter_key(&first) : "";
+  return doc_first_key(command);
 }
 
 static bool explain_on_view(struct arena *a, const bson_t *command, const bson_t *explained,
                             const struct resolved_view *v, const bson_t **out, struct error *err) {
   const bson_t *aggregate;
   bson_t *body = arena_bson(a);
-  bson_iter_t it;
   if (!view_command(a, explained, v, &aggregate, err)) return false;
   BSON_APPEND_DOCUMENT(body, "explain", aggregate);
-  if (doc_get(command, "verbosity", &it)) doc_append_iter(body, NULL, &it);
-  if (doc_get(command, "$readPreference", &it)) doc_append_iter(body, NULL, &it);
+  doc_append_field(body, NULL, command, "verbosity");
+  doc_append_field(body, NULL, command, "$readPreference");
   *out = body;
   return true;
 }

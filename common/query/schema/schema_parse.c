@@ -302,10 +302,8 @@ static bool parse_rules(struct schema_parser *p, struct schema *s) {
 
 struct schema *schema_parse_nested(struct schema_parser *p, const bson_value_t *spec) {
   if (!continues(p)) return NULL;
-  if (p->depth == SCHEMA_MAX_DEPTH) {
-    error_set(p->err, ERR_BadValue, "exceeded maximum query tree depth of %d", SCHEMA_MAX_DEPTH);
-    return NULL;
-  }
+  if (p->depth == SCHEMA_MAX_DEPTH)
+    return error_null(p->err, ERR_BadValue, "exceeded maximum query tree depth of %d", SCHEMA_MAX_DEPTH);
   struct schema *s = arena_zalloc(p->arena, sizeof *s);
   s->use = p->use;
   s->spec = arena_bson_view(p->arena, spec->value.v_doc.data, spec->value.v_doc.data_len);
@@ -318,6 +316,5 @@ struct schema *schema_parse_nested(struct schema_parser *p, const bson_value_t *
 struct schema *schema_parse(struct arena *a, const bson_value_t *spec, struct schema_use *use, struct error *err) {
   struct schema_parser p = {.arena = a, .err = err, .use = use};
   if (value_is_doc(spec)) return schema_parse_nested(&p, spec);
-  error_set(err, ERR_TypeMismatch, "$jsonSchema must be an object");
-  return NULL;
+  return error_null(err, ERR_TypeMismatch, "$jsonSchema must be an object");
 }

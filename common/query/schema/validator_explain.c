@@ -43,8 +43,7 @@ static void explain_object(struct explanation *e, const bson_value_t *filter, bo
 // --- clauses ---
 
 static void add_clause(struct explanation *e, struct clauses *to, struct clause c) {
-  to->list = arena_grow(e->arena, to->list, to->n, &to->cap, sizeof *to->list);
-  to->list[to->n++] = c;
+  ARENA_PUSH(e->arena, to->list, to->n, to->cap, c);
 }
 
 static const bson_value_t *keep(struct arena *a, const bson_value_t *v) {

@@ -42,8 +42,7 @@ bool runs_add(struct runs *r, struct tape_record record, struct error *err) {
 }
 
 void runs_end_one(struct runs *r) {
-  r->ends = arena_grow(r->arena, r->ends, r->n, &r->cap, sizeof *r->ends);
-  r->ends[r->n++] = tape_end(&r->tape);
+  ARENA_PUSH(r->arena, r->ends, r->n, r->cap, tape_end(&r->tape));
 }
 
 static bool advance(struct runs *r, struct head *h, struct error *err) {

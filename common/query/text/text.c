@@ -319,16 +319,12 @@ static bool take_argument(struct text_query *q, const bson_iter_t *at, struct er
 struct text_query *text_query_parse(struct arena *a, const bson_value_t *argument, struct error *err) {
   struct text_query *q = arena_zalloc(a, sizeof *q);
   q->arena = a;
-  if (!value_is_doc(argument)) {
-    error_set(err, ERR_BadValue, "$text expects an object");
-    return NULL;
-  }
+  if (!value_is_doc(argument)) return error_null(err, ERR_BadValue, "$text expects an object");
   for (bson_iter_t it = value_elements(argument); bson_iter_next(&it);) {
     if (!take_argument(q, &it, err)) return NULL;
   }
   if (q->search) return q;
-  error_set(err, ERR_NoSuchKey, "Missing expected field \"$search\"");
-  return NULL;
+  return error_null(err, ERR_NoSuchKey, "Missing expected field \"$search\"");
 }
 
 struct collecting {
@@ -339,8 +335,7 @@ struct collecting {
 static void collect(void *ctx, const char *word, size_t len) {
   struct collecting *c = ctx;
   struct word_list *l = c->to;
-  l->list = arena_grow(c->arena, l->list, l->n, &l->cap, sizeof *l->list);
-  l->list[l->n++] = (struct text_word){arena_strndup(c->arena, word, len), len, 0};
+  ARENA_PUSH(c->arena, l->list, l->n, l->cap, (struct text_word){arena_strndup(c->arena, word, len), len, 0});
 }
 
 static void collect_words(struct text_query *q, const struct buf *text, int form, struct word_list *to) {

@@ -142,7 +142,7 @@ static bool apply_to_array(struct application *x, const bson_t *before, const bs
   struct array_walk w = {0};
   int64_t length = doc_i64(diff, "l", -1);
   if (length < 0 && doc_has(diff, "l")) return malformed(x, "l");
-  w.has_old = bson_iter_init(&w.old, before) && bson_iter_next(&w.old);
+  w.has_old = doc_first(before, &w.old);
   for (bson_iter_t it = doc_iter(diff); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     char *end;

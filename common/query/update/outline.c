@@ -150,8 +150,7 @@ static void compare_fields(struct outline_level *l, bson_iter_t before, bson_ite
       rest = after;
       more = bson_iter_next(&after);
     } else if (!field_find(&fields, name, &found) || found.off <= rest.off) {
-      removed = arena_grow(l->arena, removed, n, &cap, sizeof *removed);
-      removed[n++] = name;
+      ARENA_PUSH(l->arena, removed, n, cap, name);
     }
   }
   field_finder_free(&fields);

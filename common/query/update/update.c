@@ -54,8 +54,7 @@ static bool check_result(const struct update *u, const struct update_run *r, con
 // --- the three kinds ---
 
 static bool id_is_first(const bson_t *doc) {
-  bson_iter_t it;
-  return bson_iter_init(&it, doc) && bson_iter_next(&it) && strcmp(bson_iter_key(&it), "_id") == 0;
+  return strcmp(doc_first_key(doc), "_id") == 0;
 }
 
 // The document with this _id as its first field.

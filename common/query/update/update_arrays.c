@@ -22,8 +22,7 @@ struct list {
 };
 
 static void list_add(struct list *l, const bson_value_t *v) {
-  l->values = arena_grow(l->arena, l->values, l->n, &l->cap, sizeof *l->values);
-  l->values[l->n++] = *v;
+  ARENA_PUSH(l->arena, l->values, l->n, l->cap, *v);
 }
 
 static void list_insert(struct list *l, size_t at, const bson_value_t *values, size_t n) {

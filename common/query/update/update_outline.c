@@ -82,11 +82,11 @@ static bool outline_appended(struct outline_level *l, const struct update_leaf *
   if (!adds || leaf->sort || leaf->sort_direction || is.len < was.len) return false;
   if (was.len == 5 && strcmp(leaf->op->name, "$push") == 0) return false; // an empty array counts as a whole
   if (memcmp(was.data + 4, is.data + 4, was.len - 5) != 0) return false;
-  bson_iter_t x, y, rest;
+  bson_iter_t x, y;
   if (!bson_iter_recurse(before, &x) || !bson_iter_recurse(after, &y)) return false;
   if (leaf->has_position) { // a place within the array, or right behind it, is an insertion
     int64_t n = 0;
-    for (rest = x; bson_iter_next(&rest);) n++;
+    for (bson_iter_t rest = x; bson_iter_next(&rest);) n++;
     if (leaf->position <= n) return false;
   }
   while (bson_iter_next(&y) && budget_check(b, NULL))

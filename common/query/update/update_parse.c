@@ -222,18 +222,14 @@ static bool has_rename(const bson_t *u) {
 }
 
 static bool starts_with_dollar(const bson_t *u) {
-  bson_iter_t it;
-  return bson_iter_init(&it, u) && bson_iter_next(&it) && bson_iter_key(&it)[0] == '$';
+  return doc_first_key(u)[0] == '$';
 }
 
 const struct match_options *update_options(struct arena *a, const bson_t *statement, bool is_array,
                                            const struct match_options *o, struct error *err) {
   bson_t constants;
   if (!statement || !doc_doc(statement, "c", &constants)) return o;
-  if (!is_array) {
-    (void)error_set(err, 51198, "Constant values may only be specified for pipeline updates");
-    return NULL;
-  }
+  if (!is_array) return error_null(err, 51198, "Constant values may only be specified for pipeline updates");
   struct match_options *with = arena_memdup(a, o, sizeof *o);
   bson_t *all = doc_clone(a, &constants);
   if (o->let) bson_concat(all, o->let);

@@ -144,8 +144,7 @@ struct update_node *update_tree_merge(const struct update_run *r, struct update_
   if (n == 1) return nodes[0];
   for (size_t i = 0; i < n; i++) {
     if (!nodes[i]->leaf) continue;
-    error_set(r->err, 40, "Update created a conflict at '%s'", nodes[i]->path);
-    return NULL;
+    return error_null(r->err, 40, "Update created a conflict at '%s'", nodes[i]->path);
   }
   struct update_node *out = arena_alloc(a, sizeof *out);
   *out = *nodes[0];

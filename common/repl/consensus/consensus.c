@@ -40,9 +40,8 @@ static void configurations_drop(struct consensus *c, size_t n) {
 }
 
 static void configurations_add(struct consensus *c, uint64_t index, struct entry *e) {
-  c->configurations =
-      array_grow(c->configurations, &c->cap_configurations, c->n_configurations + 1, sizeof *c->configurations);
-  c->configurations[c->n_configurations++] = (struct applied_configuration){index, entry_ref(e)};
+  ARRAY_PUSH(c->configurations, c->n_configurations, c->cap_configurations,
+             (struct applied_configuration){index, entry_ref(e)});
 }
 
 // --- updates ---
@@ -68,8 +67,7 @@ static void take_entries(struct consensus *c, const struct raft_update *u) {
   for (size_t i = 0; i < n; i++) trail_append(&c->trail, entries[i]->term);
   for (size_t i = 0; i < c->n_writes; i++)
     if (c->writes[i].report >= first) c->writes[i].report = first - 1;
-  c->writes = array_grow(c->writes, &c->cap_writes, c->n_writes + 1, sizeof *c->writes);
-  c->writes[c->n_writes++] = (struct pending_write){first, first + n - 1};
+  ARRAY_PUSH(c->writes, c->n_writes, c->cap_writes, (struct pending_write){first, first + n - 1});
   c->out.append(c->out.ctx, first, entries, n);
   entry_unref(barrier);
 }

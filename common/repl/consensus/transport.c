@@ -250,8 +250,7 @@ static void pass(struct peer *p, struct buf *bytes) {
   if (!t->holding) {
     peer_send(p, bytes);
   } else if (t->held_bytes < HELD_BYTES) {
-    t->held = array_grow(t->held, &t->cap_held, t->n_held + 1, sizeof *t->held);
-    t->held[t->n_held++] = (struct held){p, *bytes};
+    ARRAY_PUSH(t->held, t->n_held, t->cap_held, (struct held){p, *bytes});
     t->held_bytes += bytes->len;
     *bytes = (struct buf){0};
   }

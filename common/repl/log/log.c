@@ -72,8 +72,7 @@ static size_t slot(const struct raft_log *log, uint64_t index) {
 static void count(struct raft_log *log, uint64_t index, uint32_t bytes) {
   const struct size_mark *latest = log->n_marks ? &log->marks[log->n_marks - 1] : NULL;
   if (!latest || index - latest->index >= SIZE_STEP || log->total - latest->before >= SIZE_STEP_BYTES) {
-    log->marks = array_grow(log->marks, &log->cap_marks, log->n_marks + 1, sizeof *log->marks);
-    log->marks[log->n_marks++] = (struct size_mark){index, log->total};
+    ARRAY_PUSH(log->marks, log->n_marks, log->cap_marks, (struct size_mark){index, log->total});
   }
   log->total += bytes;
 }
@@ -321,8 +320,7 @@ static void put(struct raft_log *log, const struct log_op *o) {
   INVARIANT_SLOW(o->kind != LOG_PUT_MARK || ring_size(log) == log->ring_bytes);
   struct log_op *copy = object_new(sizeof *copy);
   *copy = *o;
-  log->queue = array_grow(log->queue, &log->cap_queue, log->n_queue + 1, sizeof(struct log_op *));
-  log->queue[log->n_queue++] = copy;
+  ARRAY_PUSH(log->queue, log->n_queue, log->cap_queue, copy);
   note_replacements(log, &copy, 1);
   INVARIANT(log->durable <= log->last);
   kick(log);

@@ -17,8 +17,7 @@ void trail_reset(struct trail *t, uint64_t first, uint64_t snapshot, uint64_t sn
 void trail_append(struct trail *t, uint64_t term) {
   t->last++;
   if (t->n && t->runs[t->n - 1].term == term) return;
-  t->runs = array_grow(t->runs, &t->cap, t->n + 1, sizeof *t->runs);
-  t->runs[t->n++] = (struct trail_run){t->last, term};
+  ARRAY_PUSH(t->runs, t->n, t->cap, (struct trail_run){t->last, term});
 }
 
 void trail_truncate(struct trail *t, uint64_t from) {

@@ -288,7 +288,7 @@ static bool check_settings(const bson_t *settings, const bson_t *config, struct 
 }
 
 static bool append_settings(const struct repl *r, const bson_t *given, bson_t *out, struct error *err) {
-  bson_t empty = BSON_INITIALIZER, from, settings, modes, defaults;
+  bson_t empty = BSON_INITIALIZER, from, settings, modes;
   if (doc_has(given, "settings") && !doc_doc(given, "settings", &from))
     return error_set(err, ERR_TypeMismatch, "settings of a replica set configuration have to be a document");
   if (!doc_doc(given, "settings", &from)) doc_view(&from, bson_get_data(&empty), empty.len);

@@ -147,14 +147,12 @@ static struct copy_session *session_of(struct repl *r, const bson_t *body, struc
     struct copy_session *s = r->copies->sessions[i];
     if (s->number != number) continue;
     if (s->busy) { // with a request whose connection broke
-      error_set(err, ERR_ConflictingOperationInProgress, "the request before is still worked on");
-      return NULL;
+      return error_null(err, ERR_ConflictingOperationInProgress, "the request before is still worked on");
     }
     s->used_ms = loop_now_ms(r->loop);
     return s;
   }
-  error_set(err, ERR_OperationFailed, "there is no such initial sync here (any more)");
-  return NULL;
+  return error_null(err, ERR_OperationFailed, "there is no such initial sync here (any more)");
 }
 
 // --- the commands ---

@@ -295,8 +295,7 @@ static void send_open(struct write *w) {
   if (!w->n_sent) w->awaited_index = w->last_index;
   w->last_index = w->open->index;
   w->last_ts = ts;
-  w->sent = array_grow(w->sent, &w->cap_sent, w->n_sent + 1, sizeof(struct proposal *));
-  w->sent[w->n_sent++] = w->open;
+  ARRAY_PUSH(w->sent, w->n_sent, w->cap_sent, w->open);
   w->open = NULL;
   changes_clear(&w->list);
 }

@@ -83,9 +83,7 @@ static bool reached(const struct repl *r, const struct wanted *w, uint64_t index
   if (w->majority && index != IF_HEALTHY && majority_point(r).index < index) return false;
   if (w->majority || w->all_voters) return !index || voters_have(r, index, w->all_voters);
   if (w->members) return (int64_t)count_members(r, index) >= w->members;
-  bson_iter_t it;
-  if (!bson_iter_init(&it, w->tags)) return true;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(w->tags); bson_iter_next(&it);) {
     if (count_values(r, bson_iter_key(&it), index) < iter_i64(&it)) return false;
   }
   return true;
@@ -97,9 +95,8 @@ static const bson_t *find_mode(struct arena *a, const struct repl *r, const char
   if (doc_doc(r->config, "settings", &settings) && doc_doc(&settings, "getLastErrorModes", &modes) &&
       doc_doc(&modes, name, &tags))
     return arena_bson_copy(a, bson_get_data(&tags), tags.len);
-  (void)error_set(err, ERR_UnknownReplWriteConcern,
-                  "No write concern mode named '%s' found in replica set configuration", name);
-  return NULL;
+  return error_null(err, ERR_UnknownReplWriteConcern,
+                    "No write concern mode named '%s' found in replica set configuration", name);
 }
 
 // What is asked for. *done: it holds for every write that was applied.

@@ -29,8 +29,7 @@ void write_parts_add(struct write_parts *parts, struct change_list *l) {
   INVARIANT(!l->at && !l->prepared_at); // write_parts_send() adds these fields
   const bson_t *doc = changes_finish(l, 0, 0);
   struct entry *e = resize(entry_new(ENTRY_COMMAND, 0, bson_get_data(doc), doc->len), doc->len + TRAILER_BYTES);
-  parts->list = array_grow(parts->list, &parts->cap, parts->n + 1, sizeof *parts->list);
-  parts->list[parts->n++] = (struct write_part){.entry = e, .before = parts->changes};
+  ARRAY_PUSH(parts->list, parts->n, parts->cap, (struct write_part){.entry = e, .before = parts->changes});
   parts->bytes += e->len;
   parts->changes += l->n;
   changes_clear(l);

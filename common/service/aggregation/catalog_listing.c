@@ -25,11 +25,9 @@ static bool append_collection(struct catalog_listing *l, const char *db, const b
   static const char *const fields[] = {"type", "options", "info", "idIndex"};
   const char *ns = arena_printf(l->r->op->arena, "%s.%s", db, doc_str(listed, "name", ""));
   bson_t *row = arena_bson(l->r->op->arena);
-  bson_iter_t it;
   BSON_APPEND_UTF8(row, "ns", ns);
   BSON_APPEND_UTF8(row, "db", db);
-  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-    if (doc_get(listed, fields[i], &it)) doc_append_iter(row, NULL, &it);
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) doc_append_field(row, NULL, listed, fields[i]);
   if (l->append_placement) {
     if (!l->append_placement(l, db, ns, row, err)) return false;
   } else {

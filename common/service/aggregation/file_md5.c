@@ -17,8 +17,7 @@ static const char *chunks_collection(const struct request *r, struct error *err)
   if (!doc_get(r->body, "root", &it)) return "fs.chunks";
   const char *root = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, &len) : NULL;
   if (root && strlen(root) == len) return arena_printf(r->op->arena, "%s.chunks", len ? root : "fs");
-  error_set(err, ERR_InvalidNamespace, "'root' must be a string without null characters");
-  return NULL;
+  return error_null(err, ERR_InvalidNamespace, "'root' must be a string without null characters");
 }
 
 static const bson_t *chunks_pipeline(const struct request *r) {

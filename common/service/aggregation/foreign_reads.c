@@ -50,8 +50,7 @@ static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error
   f->id = doc_i64(&cursor, "id", 0);
   const char *ns = doc_str(&cursor, "ns", ""), *dot = strchr(ns, '.');
   if (!f->collection) f->collection = string_new("%s", dot ? dot + 1 : ns);
-  buf_clear(&f->batch);
-  buf_add(&f->batch, bson_get_data(&batch), batch.len);
+  buf_set(&f->batch, bson_get_data(&batch), batch.len);
   return true;
 }
 
@@ -150,8 +149,7 @@ static bool open_read(void *ctx, const char *collection, const bson_t *stages, c
 static void append_session(bson_t *to, const bson_t *envelope) {
   static const char *const fields[] = {"lsid", "txnNumber", "autocommit"};
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-    bson_iter_t it;
-    if (doc_get(envelope, fields[i], &it)) doc_append_iter(to, NULL, &it);
+    doc_append_field(to, NULL, envelope, fields[i]);
   }
 }
 
@@ -206,9 +204,8 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
   // Under explain, r->body is the explained command, which lacks the read preference.
   if (r->has_read_preference) BSON_APPEND_DOCUMENT(envelope, "$readPreference", &r->read_preference);
   for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
-    bson_iter_t it;
     if (r->autocommit_given && !strcmp(repeated[i], "readConcern")) continue; // of the first statement alone
-    if (doc_get(r->body, repeated[i], &it)) doc_append_iter(envelope, NULL, &it);
+    doc_append_field(envelope, NULL, r->body, repeated[i]);
   }
   append_collation(envelope, o->collated ? o->collated : r->body);
   if (r->autocommit_given) {

@@ -142,7 +142,7 @@ static bson_t *as_aggregate(struct job *j, const char *db) {
   static const char *const kept[] = {
       "collation", "bypassDocumentValidation", "readConcern", "$readPreference", "lsid", "maxTimeMS", "comment", NULL};
   bson_iter_t it;
-  if (!bson_iter_init(&it, j->command) || !bson_iter_next(&it)) return NULL;
+  if (!doc_first(j->command, &it)) return NULL;
   add_stages(j, db);
   bson_t *body =
       ARENA_BCON(j->arena, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages.bson), "cursor", "{", "}");
@@ -165,7 +165,7 @@ static void append_result(const struct job *j, const bson_t *answer, bson_t *rep
     doc_append_iter(reply, NULL, &found);
   else
     doc_append_array(reply, "results", arena_bson(j->arena));
-  if (doc_get(answer, "writeConcernError", &it)) doc_append_iter(reply, NULL, &it);
+  doc_append_field(reply, NULL, answer, "writeConcernError");
 }
 
 // The stored functions travel in the scope, so that every daemon that takes part has them. As in MongoDB, they replace
@@ -190,7 +190,7 @@ bool map_reduce_run(struct dispatcher *d, struct request *r, bson_t *reply, stru
 bool map_reduce_explained(struct dispatcher *d, struct request *r, struct error *err) {
   bson_t explained;
   bson_iter_t it;
-  if (!doc_doc(r->body, "explain", &explained) || !bson_iter_init(&it, &explained) || !bson_iter_next(&it) ||
+  if (!doc_doc(r->body, "explain", &explained) || !doc_first(&explained, &it) ||
       !is_one_of(bson_iter_key(&it), (const char *[]){"mapReduce", "mapreduce", NULL}))
     return true;
   struct job j = {.arena = r->op->arena, .command = &explained};

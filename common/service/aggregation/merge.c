@@ -77,7 +77,6 @@ static bool choose_index(struct merge *m, struct error *err) {
 static bool find_fields(struct merge *m, struct error *err) {
   struct pipeline_output *o = m->o;
   const bson_t *key = m->original.shard_key;
-  bson_iter_t it;
   if (o->w->n_on > 0) {
     m->on = o->w->on;
     m->n_on = o->w->n_on;
@@ -87,7 +86,7 @@ static bool find_fields(struct merge *m, struct error *err) {
   m->by_id = true;
   m->on = arena_alloc(o->r->op->arena, ((key != NULL ? bson_count_keys(key) : 0) + 1) * sizeof *m->on);
   m->on[m->n_on++] = "_id";
-  for (bool more = key != NULL && bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "_id") != 0) m->on[m->n_on++] = bson_iter_key(&it);
   }
   return true;

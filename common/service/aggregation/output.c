@@ -29,8 +29,7 @@ bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n
 // A command in the request's session. *reply is in op->arena.
 static bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply,
                            struct error *err) {
-  bson_iter_t it;
-  if (doc_get(o->r->body, "lsid", &it)) doc_append_iter(body, NULL, &it);
+  doc_append_field(body, NULL, o->r->body, "lsid");
   return o->by->command(o->r->op, o->r->daemon, db, body, reply, err);
 }
 
@@ -55,10 +54,10 @@ bool output_write(struct pipeline_output *o, const uint8_t *uuid, bson_t *body, 
                   struct error *err) {
   bson_iter_t it;
   bson_t errors;
-  if (doc_get(o->r->body, "bypassDocumentValidation", &it)) doc_append_iter(body, NULL, &it);
+  doc_append_field(body, NULL, o->r->body, "bypassDocumentValidation");
   if (uuid) doc_append_uuid(body, COLLECTION_UUID, uuid);
   if (!output_change(o, o->db, body, reply, err)) return false;
-  if (!doc_doc(*reply, "writeErrors", &errors) || !bson_iter_init(&it, &errors) || !bson_iter_next(&it)) return true;
+  if (!doc_doc(*reply, "writeErrors", &errors) || !doc_first(&errors, &it)) return true;
   const bson_t *first = ITER_DOC(&it);
   bson_t *details = DOC_WITHOUT(o->r->op->arena, first, "index", "code", "codeName", "errmsg");
   error_set(err, (int32_t)doc_i64(first, "code", ERR_UnknownError), "%s", doc_str(first, "errmsg", ""));

@@ -144,13 +144,12 @@ static bool after_write(const bson_t *data, struct request *r, const bson_t *rep
 static bool apply_after(enum fail_point point, struct request *r, bson_t *reply) {
   const bson_t *data = fail_point_data(point);
   bson_t concern;
-  bson_iter_t labels;
   if (data == NULL || !comes_after(point, data)) return true;
   if (point == FAIL_onPrimaryTransactionalWrite) return after_write(data, r, reply);
   if (!doc_doc(data, "writeConcernError", &concern) || doc_has(reply, "writeConcernError") || !strikes(point, data, r))
     return true;
   bson_append_document(reply, "writeConcernError", -1, &concern);
-  if (doc_get(data, "errorLabels", &labels)) doc_append_iter(reply, "errorLabels", &labels);
+  doc_append_field(reply, NULL, data, "errorLabels");
   return true;
 }
 

@@ -55,8 +55,7 @@ static const struct cluster_parameter {
 static const struct cluster_parameter *find(const char *name, struct error *err) {
   for (const struct cluster_parameter *p = parameters; p->name; p++)
     if (!strcmp(name, p->name)) return p;
-  error_set(err, ERR_NoSuchKey, "Unknown server parameter: %s", name);
-  return NULL;
+  return error_null(err, ERR_NoSuchKey, "Unknown server parameter: %s", name);
 }
 
 static const bson_t *document_of(struct arena *a, const struct cluster_parameter *p, uint64_t time, const bson_t *given,
@@ -107,8 +106,7 @@ bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t tim
   bson_t *body = arena_bson(r->op->arena), named, given;
   bson_iter_t it;
   iter_doc(&named, &r->first);
-  const struct cluster_parameter *p =
-      find(bson_iter_init(&it, &named) && bson_iter_next(&it) ? bson_iter_key(&it) : "", err);
+  const struct cluster_parameter *p = find(doc_first(&named, &it) ? bson_iter_key(&it) : "", err);
   if (!p) return false;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_BadValue, "Cluster parameter value must be an object");
   if (bson_count_keys(&named) > 1)

@@ -11,6 +11,7 @@
 #include "common/base/map.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/steps.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/parameters/fraction_parameter.h"
@@ -88,16 +89,12 @@ static bool is_int64(const char *name) {
 // Appends the value of the parameter `name` as `field`.
 static void append_value(bson_t *to, const char *field, const char *name, const struct parameter *p) {
   if (p->list) {
-    bson_t array;
-    BSON_APPEND_ARRAY_BEGIN(to, field, &array);
+    struct bson_array array = BSON_ARRAY_BEGIN(to, field);
     for (unsigned i = 0, n = 0; p->list->names[i]; i++) {
-      char buffer[16];
-      const char *key;
       if (!(p->list->selected & 1U << i)) continue;
-      bson_uint32_to_string(n++, &key, buffer, sizeof buffer);
-      BSON_APPEND_UTF8(&array, key, p->list->names[i]);
+      bson_array_add_str(&array, p->list->names[i]);
     }
-    bson_append_array_end(to, &array);
+    bson_array_end(to, &array);
   } else if (p->flag) {
     BSON_APPEND_BOOL(to, field, *p->flag);
   } else if (p->fraction) {

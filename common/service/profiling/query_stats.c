@@ -97,8 +97,7 @@ static const bson_t *key_of(const struct request *r) {
     BCON_APPEND(key, "readConcern", "{", "level", BCON_UTF8(doc_str(&given, "level", "")), "}");
   for (size_t i = 0; i < sizeof shaped / sizeof *shaped; i++)
     if (doc_get(r->body, shaped[i], &it)) BSON_APPEND_UTF8(key, shaped[i], shape_of_value(a, &it));
-  for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
-    if (doc_get(r->body, kept[i], &it)) doc_append_iter(key, NULL, &it);
+  for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) doc_append_field(key, NULL, r->body, kept[i]);
   return key;
 }
 
@@ -280,12 +279,11 @@ static const char *hash_name(void *ctx, struct arena *a, const char *name, size_
 static const bson_t *without_names(struct arena *a, struct listing *l, const bson_t *key, const bson_t *shape) {
   struct shape_names names = {hash_name, l};
   bson_t *out = arena_bson(a), *hint = arena_bson(a), renamed;
-  bson_iter_t it;
   BSON_APPEND_DOCUMENT_BEGIN(out, "queryShape", &renamed);
   shape_rename(a, shape, &names, &renamed);
   bson_append_document_end(out, &renamed);
   bson_copy_to_excluding_noinit(key, out, "queryShape", "hint", NULL);
-  if (doc_get(key, "hint", &it)) doc_append_iter(hint, NULL, &it);
+  doc_append_field(hint, NULL, key, "hint");
   shape_rename(a, hint, &names, out);
   return out;
 }

@@ -24,7 +24,7 @@ static bool check_first_stage(const bson_t *command, struct error *err) {
   bson_t pipeline, stage;
   bson_iter_t it;
   if (!doc_doc(command, "pipeline", &pipeline) || !doc_doc(&pipeline, "0", &stage)) return true;
-  return !bson_iter_init(&it, &stage) || !bson_iter_next(&it) || check_stage_name(bson_iter_key(&it), err);
+  return !doc_first(&stage, &it) || check_stage_name(bson_iter_key(&it), err);
 }
 
 // Searches a pipeline, projection or sort at every depth for stages and operators that are outside the Stable API.
@@ -56,19 +56,18 @@ static bool check_indexes(const bson_t *indexes, struct error *err) {
 }
 
 static bool check_contents(const struct command_definition *d, const bson_t *command, struct error *err) {
-  bson_t child;
   for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (d->unstable_fields && known_fields_contain(d->unstable_fields, name))
       return error_set(err, ERR_APIStrictError, "BSON field '%s.%s' is not allowed with apiStrict:true.", d->name,
                        name);
     if (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it)) continue;
-    iter_doc(&child, &it);
+    const bson_t *child = ITER_DOC(&it);
     bson_iter_t first;
-    if (known_fields_contain("pipeline projection fields sort", name) && !check_nested(&child, err)) return false;
-    if (!strcmp(name, "indexes") && !check_indexes(&child, err)) return false;
-    if (!strcmp(name, "explain") && bson_iter_init(&first, &child) && bson_iter_next(&first) &&
-        !check_contents(command_definition_of(bson_iter_key(&first)), &child, err))
+    if (known_fields_contain("pipeline projection fields sort", name) && !check_nested(child, err)) return false;
+    if (!strcmp(name, "indexes") && !check_indexes(child, err)) return false;
+    if (!strcmp(name, "explain") && doc_first(child, &first) &&
+        !check_contents(command_definition_of(bson_iter_key(&first)), child, err))
       return false;
   }
   return true;

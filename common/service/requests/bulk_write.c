@@ -40,8 +40,7 @@ static bool read_namespaces(struct bulk *b, struct error *err) {
 
 // Copies fields under the names that update and delete use.
 static void copy_field(const bson_t *from, const char *field, bson_t *to, const char *as) {
-  bson_iter_t it;
-  if (doc_get(from, field, &it)) doc_append_iter(to, as, &it);
+  doc_append_field(to, as, from, field);
 }
 
 // A field that is not known is refused: to ignore a "sort" would change another document than the client meant.
@@ -69,8 +68,7 @@ static bool read_op(struct bulk *b, const bson_t *doc, struct bulk_op *out, stru
   static const char *const same[] = {"hint", "collation", "arrayFilters", "upsert", "sort", NULL};
   struct arena *a = b->r->op->arena;
   bson_iter_t it;
-  if (!bson_iter_init(&it, doc) || !bson_iter_next(&it))
-    return error_set(err, ERR_BadValue, "an empty bulkWrite operation");
+  if (!doc_first(doc, &it)) return error_set(err, ERR_BadValue, "an empty bulkWrite operation");
   size_t kind = 0;
   while (kind < 3 && strcmp(bson_iter_key(&it), kinds[kind]) != 0) kind++;
   if (kind == 3) return error_set(err, ERR_BadValue, "Unrecognized bulkWrite op: %s", bson_iter_key(&it));
@@ -176,7 +174,7 @@ void bulk_add_reply(struct bulk *b, size_t from, size_t n, const bson_t *reply) 
   bson_t errors, error;
   bson_iter_t it;
   count(b, b->ops[from].kind, reply);
-  bool more = doc_doc(reply, "writeErrors", &errors) && bson_iter_init(&it, &errors) && bson_iter_next(&it);
+  bool more = doc_doc(reply, "writeErrors", &errors) && doc_first(&errors, &it);
   for (size_t i = 0; i < n && !has_ended(b); i++) {
     if (more) iter_doc(&error, &it);
     if (!more || doc_i64(&error, "index", 0) != (int64_t)i) {
@@ -227,11 +225,10 @@ bool bulk_explain(struct request *r, const bson_t *explained,
   if (b.n != 1) return error_set(err, ERR_InvalidLength, "explained bulkWrite must be of size 1");
   const char *ns = b.ns[b.ops->ns];
   bson_t *command = arena_bson(a), *body = arena_bson(a);
-  bson_iter_t let;
   BCON_APPEND(command, write_command_name(b.ops->kind), BCON_UTF8(strchr(ns, '.') + 1),
               write_statements_field(b.ops->kind), "[", BCON_DOCUMENT((bson_t *)b.ops->as_sent), "]");
   bson_concat(command, b.ns_options[b.ops->ns]);
-  if (doc_get(explained, "let", &let)) doc_append_iter(command, NULL, &let);
+  doc_append_field(command, NULL, explained, "let");
   BSON_APPEND_DOCUMENT(body, "explain", command);
   bson_copy_to_excluding_noinit(r->body, body, "explain", NULL);
   single.db = namespace_database(a, ns);

@@ -13,8 +13,7 @@ bool request_concern_is_weak(const struct request *r) {
 }
 
 static void copy_field(bson_t *to, const bson_t *from, const char *name) {
-  bson_iter_t it;
-  if (doc_get(from, name, &it)) doc_append_iter(to, NULL, &it);
+  doc_append_field(to, NULL, from, name);
 }
 
 void request_complete_concern(struct request *r, const bson_t *defaults) {

@@ -88,7 +88,7 @@ struct profile *dispatcher_profile(struct dispatcher *d) {
 bool dispatcher_outlives_client(void *dispatcher, const bson_t *command) {
   const struct dispatcher *d = dispatcher;
   bson_iter_t first;
-  if (!bson_iter_init(&first, command) || !bson_iter_next(&first)) return false;
+  if (!doc_first(command, &first)) return false;
   const struct entry *e = map_gets(d->by_name, bson_iter_key(&first));
   // The tools' own commands are excluded, because a late shardletReset would delete the next test's documents.
   if (!e || e->command.flags & CMD_INTERNAL || !strncmp(e->command.name, "shardlet", strlen("shardlet"))) return false;
@@ -221,10 +221,9 @@ static bool wants_stream(const struct request *r, const struct message *m, const
 
 // The same request with the topologyVersion that was answered last.
 static void next_request(const bson_t *body, const bson_t *reply, bson_t *out) {
-  bson_iter_t version;
   bson_init(out);
   bson_copy_to_excluding_noinit(body, out, "topologyVersion", NULL);
-  if (doc_get(reply, "topologyVersion", &version)) doc_append_iter(out, NULL, &version);
+  doc_append_field(out, NULL, reply, "topologyVersion");
 }
 
 // Answers the request again and again, each time when there is something new or its time has passed, until the client

@@ -261,7 +261,7 @@ static bool check_explained(const struct request *r, struct error *err) {
     return error_set(err, ERR_BadValue, "Enumeration value '%s' for field 'explain.verbosity' is not a valid value.",
                      verbosity);
   }
-  if (!doc_doc(r->body, "explain", &inner) || !bson_iter_init(&it, &inner) || !bson_iter_next(&it)) return true;
+  if (!doc_doc(r->body, "explain", &inner) || !doc_first(&inner, &it)) return true;
   const struct command_definition *k = command_definition_of(bson_iter_key(&it));
   if (!k->fields) return true;
   if (!check_body(k, &inner, err)) return false;

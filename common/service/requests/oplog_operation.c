@@ -30,10 +30,8 @@ static const char *text_of(const bson_t *doc, const char *field) {
 
 static const bson_t *document_of(struct parser *p, const bson_t *holder, const char *field) {
   bson_iter_t it;
-  if (!doc_get(holder, field, &it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) {
-    error_set(p->err, ERR_FailedToParse, "An operation of applyOps needs a document in the field '%s'", field);
-    return NULL;
-  }
+  if (!doc_get(holder, field, &it) || !BSON_ITER_HOLDS_DOCUMENT(&it))
+    return error_null(p->err, ERR_FailedToParse, "An operation of applyOps needs a document in the field '%s'", field);
   const bson_t *view = ITER_DOC(&it);
   return arena_bson_view(p->arena, bson_get_data(view), view->len);
 }
@@ -97,7 +95,7 @@ static bool parse_update(struct parser *p, struct oplog_operation *o, const bson
   bson_iter_t first;
   o->upsert = doc_bool(p->body, "alwaysUpsert", true) || doc_bool(o->entry, "b", false);
   if (has_diff(change) && !(o->diff = document_of(p, change, "diff"))) return false;
-  if (o->diff || !bson_iter_init(&first, change) || !bson_iter_next(&first) || *bson_iter_key(&first) != '$') {
+  if (o->diff || !doc_first(change, &first) || *bson_iter_key(&first) != '$') {
     o->command = oplog_operation_replacement(p->arena, p->body, o, NULL, o->diff ? arena_bson(p->arena) : change);
     return true;
   }
@@ -216,8 +214,7 @@ static bool translate_command(struct parser *p, struct oplog_operation *o, const
 
 static bool parse_command(struct parser *p, struct oplog_operation *o, const bson_t *object) {
   bson_iter_t first;
-  if (!bson_iter_init(&first, object) || !bson_iter_next(&first))
-    return error_set(p->err, ERR_BadValue, "A command in applyOps is empty");
+  if (!doc_first(object, &first)) return error_set(p->err, ERR_BadValue, "A command in applyOps is empty");
   // An index is built when its build commits. The list of views needs no collection.
   if (known_fields_contain("startIndexBuild abortIndexBuild", bson_iter_key(&first)) ||
       !strcmp(doc_str(object, "create", ""), "system.views"))

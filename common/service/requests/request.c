@@ -131,7 +131,7 @@ static bool take_field(struct request *r, const bson_iter_t *it, struct error *e
 
 // The command's name and, when it is a string, the collection that it names.
 static bool take_first(struct request *r, struct error *err) {
-  if (!bson_iter_init(&r->first, r->body) || !bson_iter_next(&r->first)) {
+  if (!doc_first(r->body, &r->first)) {
     return error_set(err, ERR_CommandNotFound, "no such command: ''");
   }
   r->name = bson_iter_key(&r->first);

@@ -17,7 +17,7 @@ static bool accepts_symbol(const char *command, bool on_router) {
 
 const struct message *symbols_convert_name(struct arena *a, const struct message *m, bool on_router) {
   bson_iter_t first;
-  if (!bson_iter_init(&first, &m->body) || !bson_iter_next(&first)) return m;
+  if (!doc_first(&m->body, &first)) return m;
   if (BSON_ITER_HOLDS_DOCUMENT(&first) && !strcmp(bson_iter_key(&first), "explain")) {
     bson_iter_t explain = first;
     if (!bson_iter_recurse(&explain, &first) || !bson_iter_next(&first)) return m;

@@ -44,7 +44,7 @@ struct event_images *event_images_new(const struct request *r, struct arena *a, 
   struct event_images *x = arena_alloc(a, sizeof *x);
   bson_t preference, *filter = arena_bson(a);
   bson_iter_t it, stage;
-  bool more = bson_iter_init(&it, stages) && bson_iter_next(&it);
+  bool more = doc_first(stages, &it);
   while (more && bson_iter_next(&it) && bson_iter_recurse(&it, &stage) && bson_iter_find(&stage, "$match"))
     add_conditions(spec, r->op->arena, &stage, filter);
   *x = (struct event_images){.dispatcher = d, .spec = spec, .wanted = match_parse(a, filter, o, err)};

@@ -55,13 +55,11 @@ static const bson_t *invalidation_of(struct stream_output *o, const bson_t *even
   static const char *const kept[] = {"clusterTime", "wallTime"};
   bson_t id, *out = arena_bson(o->arena);
   struct stream_place p;
-  bson_iter_t it;
   if (!doc_doc(event, "_id", &id) || !place_of_token(o->arena, &id, &p, NULL)) return NULL;
   p.invalidate = true;
   BSON_APPEND_DOCUMENT(out, "_id", place_token(o->arena, &p));
   BSON_APPEND_UTF8(out, "operationType", "invalidate");
-  for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
-    if (doc_get(event, kept[i], &it)) doc_append_iter(out, NULL, &it);
+  for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) doc_append_field(out, NULL, event, kept[i]);
   return out;
 }
 
@@ -155,8 +153,7 @@ static bool keeps_token(const struct stream_output *o, const bson_t *doc, struct
   bson_t id;
   if (doc_doc(doc, "_id", &id) && doc_equal_bytes(&id, o->token)) return true;
   bson_t *found = arena_bson(o->row);
-  bson_iter_t it;
-  if (doc_get(doc, "_id", &it)) doc_append_iter(found, NULL, &it);
+  doc_append_field(found, NULL, doc, "_id");
   return error_set(err, ERR_ChangeStreamFatalError,
                    "Encountered an event whose _id field, which contains the resume token, was modified by the "
                    "pipeline. Modifying the _id field of an event makes it impossible to resume the stream from that "

@@ -12,7 +12,7 @@
 
 bool stream_stage_of(const bson_t *stages, bson_value_t *argument) {
   bson_iter_t it, stage;
-  if (!bson_iter_init(&it, stages) || !bson_iter_next(&it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
+  if (!doc_first(stages, &it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
   if (!bson_iter_recurse(&it, &stage) || !bson_iter_next(&stage) || strcmp(bson_iter_key(&stage), STAGE) != 0)
     return false;
   *argument = *bson_iter_value(&stage);

@@ -6,7 +6,7 @@
 
 bool shard_key_determines_id(const bson_t *pattern) {
   bson_iter_t it;
-  if (!bson_iter_init(&it, pattern) || !bson_iter_next(&it)) return true;
+  if (!doc_first(pattern, &it)) return true;
   return strcmp(bson_iter_key(&it), "_id") == 0 && !bson_iter_next(&it);
 }
 

@@ -119,8 +119,8 @@ bool memory_db_create_table(struct memory_db *m, const char *name, const char *d
     return true;
   }
   if (t && !memory_db_drop_table(m, name)) return false;
-  m->tables = array_grow(m->tables, &m->tables_cap, m->n_tables + 1, sizeof *m->tables);
-  m->tables[m->n_tables++] = (struct memory_table){string_new("%s", name), string_new("%s", definition), true};
+  ARRAY_PUSH(m->tables, m->n_tables, m->tables_cap,
+             (struct memory_table){string_new("%s", name), string_new("%s", definition), true});
   return change_schema(m, string_new("CREATE TABLE %s %s", name, definition));
 }
 

@@ -100,8 +100,7 @@ static void add_slab(void) {
   struct memory_account *account = memory_charge_to(NULL);
   struct slab *s = object_new(sizeof *s);
   *s = (struct slab){.pages = slab_map(pool.n_slabs), .position = pool.n_slabs};
-  pool.slabs = array_grow(pool.slabs, &pool.slabs_cap, pool.n_slabs + 1, sizeof(struct slab *));
-  pool.slabs[pool.n_slabs++] = s;
+  ARRAY_PUSH(pool.slabs, pool.n_slabs, pool.slabs_cap, s);
   memory_charge_to(account);
 }
 

@@ -278,8 +278,7 @@ void remove_unknown_tables(struct store *s) {
   while (db_step(d, q)) {
     uint32_t id = (uint32_t)strtoul((const char *)sqlite3_column_text(q, 0), NULL, 10);
     if (map_get(s->files, &id, sizeof id)) continue;
-    ids = array_grow(ids, &cap, n + 1, sizeof *ids);
-    ids[n++] = id;
+    ARRAY_PUSH(ids, n, cap, id);
   }
   sqlite3_finalize(q);
   for (size_t i = 0; i < n; i++) {

@@ -91,8 +91,7 @@ static struct history_segment *add_segment(struct history *h, size_t need) {
   s->used = s->n_marks = s->records = 0;
   s->last_ts = 0;
   h->bytes += s->cap;
-  h->list = array_grow(h->list, &h->cap, h->n + 1, sizeof(struct history_segment *));
-  h->list[h->n++] = s;
+  ARRAY_PUSH(h->list, h->n, h->cap, s);
   return s;
 }
 

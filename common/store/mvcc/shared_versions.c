@@ -77,8 +77,8 @@ static void place(struct store *s, struct shared *x, const struct version *versi
     heap_push(by_beginning, x->waiting, &x->n_waiting, &version);
   } else {
     uint64_t latest = x->n_passed ? x->passed[x->n_passed - 1].latest : 0;
-    x->passed = arena_grow(p->arena, x->passed, x->n_passed, &x->cap_passed, sizeof *x->passed);
-    x->passed[x->n_passed++] = (struct passed){version, BSON_MAX(latest, version->until)};
+    ARENA_PUSH(p->arena, x->passed, x->n_passed, x->cap_passed,
+               (struct passed){version, BSON_MAX(latest, version->until)});
   }
 }
 

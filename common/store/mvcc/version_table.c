@@ -30,8 +30,7 @@ void part_link(struct view_collection *p, struct version *x) {
 }
 
 void part_admit(struct store *s, struct view_collection *p, const struct version *x) {
-  p->versions = arena_grow(p->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
-  p->versions[p->n++] = x;
+  ARENA_PUSH(p->arena, p->versions, p->n, p->cap, x);
   p->stamp = ++s->view_stamp;
 }
 

@@ -201,8 +201,7 @@ static bool take_version(struct view_scan *s, struct view_index *x, struct scan_
   s->row.traits = NULL; // it is given later, when they may be gone
   (void)version_document(s->view, version, &s->doc);
   if (x->part->shared) {
-    buf_clear(&s->doc_bytes);
-    buf_add(&s->doc_bytes, version->data, s->doc.len);
+    buf_set(&s->doc_bytes, version->data, s->doc.len);
     doc_view(&s->doc, s->doc_bytes.data, s->doc_bytes.len);
   }
   *row = (struct scan_row){.file = version->file, .rid = at->rid, .key = at->key, .sifted = is_sifted(s, at->key)};

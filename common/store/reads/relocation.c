@@ -147,8 +147,7 @@ static void add_due(struct follower *f, int64_t rid, struct key key) {
     d = object_new(sizeof *d);
     d->rid = rid;
     map_put(f->by_rid, &rid, sizeof rid, d);
-    f->due = arena_grow(f->scan->arena, f->due, f->n_due, &f->cap_due, sizeof(struct due *));
-    f->due[f->n_due++] = d;
+    ARENA_PUSH(f->scan->arena, f->due, f->n_due, f->cap_due, d);
   } else if (key_compare(key, key_in(&d->key)) == 0) {
     return;
   }

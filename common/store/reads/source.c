@@ -254,8 +254,7 @@ void source_skip(struct source *s, struct key to) {
   s->sifted = false;
   if ((!s->stmt && !s->placed) || !s->file) return;
   source_save(s, false);
-  buf_clear(&s->at_key);
-  buf_add(&s->at_key, to.data, to.len);
+  buf_set(&s->at_key, to.data, to.len);
   s->at_rid = 0; // before the first row of this key
   s->scan->seeks++;
 }

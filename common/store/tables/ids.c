@@ -55,8 +55,7 @@ static struct key highest(const struct ids *i) {
 }
 
 static void set_highest(struct ids *i, struct key key) {
-  buf_clear(&i->highest);
-  buf_add(&i->highest, key.data, key.len);
+  buf_set(&i->highest, key.data, key.len);
 }
 
 bool ids_may_have(struct ids *i, struct key key) {

@@ -70,8 +70,7 @@ static bool purge_rows(struct collection_core *c, struct purge *p) {
   }
   if (seen == PURGE_ROWS) {
     struct key key = column_key(q, 0);
-    buf_clear(&p->key);
-    buf_add(&p->key, key.data, key.len);
+    buf_set(&p->key, key.data, key.len);
     p->file = sqlite3_column_int64(q, 1);
     p->rid = sqlite3_column_int64(q, 2) - 1;
   }

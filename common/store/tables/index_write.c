@@ -33,8 +33,7 @@ static size_t note_key(struct table_index *i, struct key k) {
   breath_tick();
   bool append = i->highest.len && key_compare(k, (struct key){i->highest.data, i->highest.len}) > 0;
   if (append || !i->highest.len) {
-    buf_clear(&i->highest);
-    buf_add(&i->highest, k.data, k.len);
+    buf_set(&i->highest, k.data, k.len);
   }
   return k.len + ROW_OVERHEAD + (append ? 0 : dirty_estimate(&i->dirty_pages, (int64_t)index_rows_bytes(i)));
 }

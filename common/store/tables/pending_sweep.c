@@ -92,8 +92,7 @@ static void advance_sweep(struct table *t, struct table_index *i) {
   t->db->dirty_bytes += n * w->page_share;
   t->db->entry_bytes += n * w->page_share;
   if (n) {
-    buf_clear(&w->key);
-    buf_add(&w->key, rows[n - 1].key.data, rows[n - 1].key.len);
+    buf_set(&w->key, rows[n - 1].key.data, rows[n - 1].key.len);
     w->rid = rows[n - 1].rid;
   }
   for (size_t k = 0; k < n; k++) (void)row_set_remove(p->set, rows[k]);

@@ -93,8 +93,7 @@ static bool has_duplicates(struct table *t, struct table_index *i) {
   while (!found && db_step(t->db, s)) {
     struct key key = column_key(s, 0);
     found = previous.len && key_compare(key, (struct key){previous.data, previous.len}) == 0;
-    buf_clear(&previous);
-    buf_add(&previous, key.data, key.len);
+    buf_set(&previous, key.data, key.len);
   }
   index_cursor_back(i, CURSOR_FORWARD, s);
   return found;

@@ -226,8 +226,7 @@ struct groups {
 };
 
 static void add_group(struct groups *g, const char *shard, const char *connection) {
-  g->items = arena_grow(g->arena, g->items, g->n, &g->capacity, sizeof *g->items);
-  g->items[g->n++] = (struct group){shard, connection};
+  ARENA_PUSH(g->arena, g->items, g->n, g->capacity, (struct group){shard, connection});
 }
 
 static void list_shards(struct operation *op, struct groups *g) {

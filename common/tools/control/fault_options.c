@@ -52,9 +52,8 @@ static const char *text_of(const struct reader *r, const char *field, const bson
   uint32_t len = 0;
   const char *text = BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, &len) : NULL;
   if (text && len <= MAX_TEXT_BYTES && bson_utf8_validate(text, len, false)) return text;
-  (void)error_set(r->err, ERR_BadValue, "The option '%s' must be a UTF-8 string of at most %d bytes.", field,
-                  MAX_TEXT_BYTES);
-  return NULL;
+  return error_null(r->err, ERR_BadValue, "The option '%s' must be a UTF-8 string of at most %d bytes.", field,
+                    MAX_TEXT_BYTES);
 }
 
 static bool read_time(const struct reader *r, const char *field, bson_iter_t *it) {
@@ -151,10 +150,7 @@ bson_t *fault_options_read(struct arena *a, const char *name, const bson_t *fiel
   struct reader r = {.arena = a, .name = name, .out = arena_bson(a), .err = err};
   for (size_t i = 0; i < sizeof requests / sizeof *requests; i++)
     if (!strcmp(name, requests[i].name)) r.fields = requests[i].fields;
-  if (!r.fields) {
-    (void)error_set(err, ERR_BadValue, "unknown action '%s'", name);
-    return NULL;
-  }
+  if (!r.fields) return error_null(err, ERR_BadValue, "unknown action '%s'", name);
   for (bson_iter_t it = doc_iter(fields); bson_iter_next(&it);)
     if (!read_field(&r, &it)) return NULL;
   return check_combination(&r) ? r.out : NULL;

@@ -8,8 +8,7 @@
 #include "common/service/requests/command.h"
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d) {
-  list->items = arena_grow(a, list->items, list->n, &list->capacity, sizeof *list->items);
-  list->items[list->n++] = d;
+  ARENA_PUSH(a, list->items, list->n, list->capacity, d);
 }
 
 struct daemon_list daemon_list_silent(struct arena *a, const struct daemon_list *list) {

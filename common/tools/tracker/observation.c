@@ -6,7 +6,7 @@
 
 static void list_open(struct indexed_list *l, const bson_t *doc, const char *field, const char *index_field) {
   l->index_field = index_field;
-  l->has_entry = doc_doc(doc, field, &l->entries) && bson_iter_init(&l->it, &l->entries) && bson_iter_next(&l->it);
+  l->has_entry = doc_doc(doc, field, &l->entries) && doc_first(&l->entries, &l->it);
 }
 
 const bson_t *indexed_list_entry(struct indexed_list *l, size_t index) {

@@ -111,8 +111,7 @@ void records_add_unique(struct records *all, struct collection_record *c, const 
     if (shard_key_equal_patterns(c->unique[i], pattern)) return;
   }
   if (c->n_unique == MAX_UNIQUE_INDEXES || pattern->len > MAX_SHAPE_BYTES || bson_empty(pattern)) return;
-  c->unique = arena_grow(all->arena, c->unique, c->n_unique, &c->unique_capacity, sizeof(const bson_t *));
-  c->unique[c->n_unique++] = doc_copy(all->arena, pattern);
+  ARENA_PUSH(all->arena, c->unique, c->n_unique, c->unique_capacity, doc_copy(all->arena, pattern));
 }
 
 void records_note_options(struct records *all, struct collection_record *c, const bson_t *options) {
@@ -128,8 +127,7 @@ void records_add_name(struct records *all, struct names *names, const char *name
   for (size_t i = names->n; i-- > 0;) {
     if (strncmp(names->list[i], name, len) == 0 && names->list[i][len] == '\0') return;
   }
-  names->list = arena_grow(all->arena, names->list, names->n, &names->capacity, sizeof *names->list);
-  names->list[names->n++] = arena_strndup(all->arena, name, len);
+  ARENA_PUSH(all->arena, names->list, names->n, names->capacity, arena_strndup(all->arena, name, len));
 }
 
 static bool adopt_shape(void *arena, const void *key, size_t len, void *value) {

@@ -322,8 +322,7 @@ void stale_reads_import(struct records *all, const bson_t *exported) {
   log->full_us = BSON_MIN(log->full_us, doc_i64(&doc, "full", INT64_MAX));
   const struct write_run *runs = packed_read(all->arena, &doc, "runs", sizeof *runs, &n);
   for (size_t i = 0; i < n; i++) {
-    log->runs = arena_grow(all->arena, log->runs, log->n_runs, &log->runs_capacity, sizeof *log->runs);
-    log->runs[log->n_runs++] = runs[i];
+    ARENA_PUSH(all->arena, log->runs, log->n_runs, log->runs_capacity, runs[i]);
   }
   for (bson_iter_t it = doc_iter(&readers); bson_iter_next(&it);) {
     const bson_t *reader = ITER_DOC(&it);

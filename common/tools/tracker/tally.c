@@ -17,8 +17,8 @@ static void add_site(struct arena *a, struct tally *t, const struct site *site) 
     return;
   }
   if (t->n_sites == MAX_SITES) return;
-  t->sites = arena_grow(a, t->sites, t->n_sites, &t->capacity, sizeof *t->sites);
-  t->sites[t->n_sites++] = (struct site){arena_strdup(a, site->file), site->line, site->count, site->function_hash};
+  ARENA_PUSH(a, t->sites, t->n_sites, t->capacity,
+             (struct site){arena_strdup(a, site->file), site->line, site->count, site->function_hash});
 }
 
 static bool is_same_text(const char *left, const char *right) {

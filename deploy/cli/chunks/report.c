@@ -40,8 +40,7 @@ static size_t text_width(const char *text) {
 
 static void table_add(const struct report *r, struct table *t, struct line line) {
   for (size_t i = 0; i < MAX_COLUMNS; i++) line.cells[i] = text_plain(r->arena, line.cells[i] ? line.cells[i] : "");
-  t->lines = arena_grow(r->arena, t->lines, t->n, &t->capacity, sizeof *t->lines);
-  t->lines[t->n++] = line;
+  ARENA_PUSH(r->arena, t->lines, t->n, t->capacity, line);
 }
 
 // Omits a table that has only its heading.

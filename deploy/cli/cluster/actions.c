@@ -36,12 +36,11 @@ static const struct {
 // Returns the request with its options in their standard forms, or NULL after an error.
 static const bson_t *read_options(struct arena *a, const char *name, const bson_t *given, struct error *err) {
   bson_t *fields = arena_bson(a);
-  bson_iter_t forwarder;
   bson_copy_to_excluding_noinit(given, fields, "do", FORWARDER_FIELD, NULL);
   bson_t *request = fault_options_read(a, name, fields, err);
   if (!request) return NULL;
   BSON_APPEND_UTF8(request, "do", name);
-  if (doc_get(given, FORWARDER_FIELD, &forwarder)) doc_append_iter(request, NULL, &forwarder);
+  doc_append_field(request, NULL, given, FORWARDER_FIELD);
   return request;
 }
 

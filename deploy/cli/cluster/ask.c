@@ -63,15 +63,11 @@ const char *launcher_request(struct arena *a, const char *folder, const bson_t *
   const char *cause = line ? "the reply is not JSON" : strerror(errno);
   if (fd >= 0) (void)close(fd);
   bson_t *parsed = line ? bson_new_from_json((const uint8_t *)line, -1, NULL) : NULL;
-  if (!parsed) {
-    (void)error_set(err, ERR_HostUnreachable, "The cluster in %s does not respond (%s).", folder, cause);
-    return NULL;
-  }
+  if (!parsed) return error_null(err, ERR_HostUnreachable, "The cluster in %s does not respond (%s).", folder, cause);
   *reply = doc_copy(a, parsed);
   bson_destroy(parsed);
   if (doc_bool(*reply, "ok", false)) return line;
-  (void)error_set(err, ERR_OperationFailed, "%s", doc_str(*reply, "text", "The request failed."));
-  return NULL;
+  return error_null(err, ERR_OperationFailed, "%s", doc_str(*reply, "text", "The request failed."));
 }
 
 // Exits with 1 even if the selection is ambiguous, which is not a mistake in the command line.

@@ -14,8 +14,7 @@ struct words {
 };
 
 static void add_word(struct words *w, const char *word) {
-  w->items = arena_grow(w->arena, w->items, w->n, &w->capacity, sizeof *w->items);
-  w->items[w->n++] = word;
+  ARENA_PUSH(w->arena, w->items, w->n, w->capacity, word);
 }
 
 static void add_option(struct words *w, const char *name, const char *value) {

@@ -120,16 +120,12 @@ void fleet_plan(struct fleet *f) {
 
 struct set *fleet_add_shard(struct fleet *f, struct error *err) {
   struct settings *s = &f->settings;
-  if (s->shards == MAX_SHARDS) {
-    (void)error_set(err, ERR_BadValue, "The launcher runs at most %d shards.", MAX_SHARDS);
-    return NULL;
-  }
+  if (s->shards == MAX_SHARDS) return error_null(err, ERR_BadValue, "The launcher runs at most %d shards.", MAX_SHARDS);
   int first = settings_shard_port(s, s->shards) + s->members, port = first;
   for (; !check_ports_unlisted(f, port, s->members, err) || !ports_take(port, s->members, err); port++) {
     if (port + s->members <= UINT16_MAX) continue;
-    (void)error_set(err, ERR_SocketException, "No ports are free from %d on. Start the cluster with a lower --port.",
-                    first);
-    return NULL;
+    return error_null(err, ERR_SocketException, "No ports are free from %d on. Start the cluster with a lower --port.",
+                      first);
   }
   if (!settings_skip_ports(s, port - first, err)) return NULL;
   struct set *set = add_shard(f, ++s->shards);

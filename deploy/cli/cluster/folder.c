@@ -231,11 +231,9 @@ const char *folder_temporary(struct arena *a, struct error *err) {
   if (!below || !*below) below = "/tmp";
   remove_left(a, below);
   char *path = arena_printf(a, "%s/%sXXXXXX", below, temporary_name);
-  if (!mkdtemp(path)) {
-    (void)error_set(err, ERR_InvalidPath, "Cannot create a directory in %s: %s. Choose another one with TMPDIR.", below,
-                    strerror(errno));
-    return NULL;
-  }
+  if (!mkdtemp(path))
+    return error_null(err, ERR_InvalidPath, "Cannot create a directory in %s: %s. Choose another one with TMPDIR.",
+                      below, strerror(errno));
   int mark = open(arena_printf(a, "%s/temporary", path), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
   if (mark >= 0) (void)close(mark);
   char real[PATH_MAX];

@@ -124,8 +124,7 @@ static void take_lines(struct arena *a, struct source *s, const bson_t *reply, s
   const char **lines = NULL, *line;
   size_t n = 0, capacity = 0;
   for (struct array_reader r = array_at(reply, "log"); array_next_str(&r, &line);) {
-    lines = arena_grow(a, lines, n, &capacity, sizeof *lines);
-    lines[n++] = line;
+    ARENA_PUSH(a, lines, n, capacity, line);
   }
   int64_t written = doc_i64(reply, "totalLinesWritten", 0);
   for (size_t i = first_new(a, s, lines, n, written); i < n; i++)

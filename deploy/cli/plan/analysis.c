@@ -145,8 +145,7 @@ static void add_member(struct analysis *x, struct dump_collection *c) {
   struct member *m = c->user = arena_alloc(x->arena, sizeof *m);
   const char *ns = arena_printf(x->arena, "%s.%s", c->db, c->name);
   *m = (struct member){.name = {c, ns, ns}, .metadata = c->metadata};
-  x->all = arena_grow(x->arena, x->all, x->n_members, &x->members_cap, sizeof(struct member *));
-  x->all[x->n_members++] = m;
+  ARENA_PUSH(x->arena, x->all, x->n_members, x->members_cap, m);
   (void)map_puts(x->dumped_files, c->path, c);
   if (dump_is_time_series(c)) (void)map_puts(x->time_series, ns, m);
 }
@@ -172,8 +171,7 @@ static bool open_dumps(struct analysis *x, const char *const *paths, struct erro
   for (size_t i = 0; paths[i]; i++) {
     struct dump *d = dump_open(x->files, paths[i], &x->progress, err);
     if (!d) return false;
-    x->dumps = arena_grow(x->arena, x->dumps, x->n_dumps, &cap, sizeof(struct dump *));
-    x->dumps[x->n_dumps++] = d;
+    ARENA_PUSH(x->arena, x->dumps, x->n_dumps, cap, d);
     has_files |= map_count(d->by_path) > 0;
     for (size_t j = 0; j < d->n; j++) add_member(x, &d->collections[j]);
   }

@@ -267,7 +267,7 @@ static bool add_bucket(struct study *s, const uint8_t *doc, size_t len) {
   const bson_t *bucket = DOC_VIEW(doc, len);
   if (!doc_doc(bucket, "control", &control) || !doc_doc(&control, "min", &minimum)) return false;
   bson_init(&measurement);
-  if (doc_get(&minimum, s->series.time_field, &it)) doc_append_iter(&measurement, NULL, &it);
+  doc_append_field(&measurement, NULL, &minimum, s->series.time_field);
   if (s->series.meta_field && doc_get(bucket, "meta", &it)) doc_append_iter(&measurement, s->series.meta_field, &it);
   add_document(s, bson_get_data(&measurement), measurement.len, len);
   bson_destroy(&measurement);

@@ -37,8 +37,8 @@ static void add_source(struct plan *p, const struct query_file *f) {
     int64_t n = i < SKIP_REASONS ? f->entries.skipped[i] : lines[i - SKIP_REASONS];
     if (n) BSON_APPEND_INT64(skipped, reasons[i].name, n);
   }
-  p->sources = arena_grow(p->arena, p->sources, p->n_sources, &p->sources_cap, sizeof *p->sources);
-  p->sources[p->n_sources++] = (struct source_summary){arena_strdup(p->arena, f->name), f->entries.statements, skipped};
+  ARENA_PUSH(p->arena, p->sources, p->n_sources, p->sources_cap,
+             (struct source_summary){arena_strdup(p->arena, f->name), f->entries.statements, skipped});
 }
 
 const char *source_text(struct arena *a, const struct source_summary *s) {

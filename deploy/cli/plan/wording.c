@@ -39,8 +39,7 @@ const char *collection_facts(struct arena *a, const struct collection_plan *c) {
 
 const char *value_label(struct arena *a, const struct value_size *v) {
   bson_iter_t it;
-  if (bson_count_keys(v->value) > 1 || !bson_iter_init(&it, v->value) || !bson_iter_next(&it))
-    return doc_text(a, v->value);
+  if (bson_count_keys(v->value) > 1 || !doc_first(v->value, &it)) return doc_text(a, v->value);
   return value_text(a, bson_iter_value(&it));
 }
 
@@ -188,7 +187,6 @@ void add_sentence(struct arena *a, const char **text, const char *format, ...) {
 void plan_note(struct plan *p, const char *format, ...) {
   va_list arguments;
   va_start(arguments, format);
-  p->notes = arena_grow(p->arena, p->notes, p->n_notes, &p->notes_cap, sizeof *p->notes);
-  p->notes[p->n_notes++] = arena_vprintf(p->arena, format, arguments);
+  ARENA_PUSH(p->arena, p->notes, p->n_notes, p->notes_cap, arena_vprintf(p->arena, format, arguments));
   va_end(arguments);
 }

@@ -53,18 +53,14 @@ static const bson_t *with_dollars(struct arena *a, const bson_t *doc) {
 }
 
 static const void *not_a_report(const struct setting *s, const char *why, struct error *err) {
-  (void)error_set(err, ERR_BadValue, "%s: %s is not a JSON report of shardlet: %s.", s->place, s->text, why);
-  return NULL;
+  return error_null(err, ERR_BadValue, "%s: %s is not a JSON report of shardlet: %s.", s->place, s->text, why);
 }
 
 static const bson_t *parse(struct arena *a, const struct setting *s, struct error *err) {
   bson_error_t bad;
   struct error why;
   const char *text = text_file_read(a, s->text, TEXT_PLAIN, &why);
-  if (!text) {
-    (void)error_set(err, ERR_BadValue, "%s: %s.", s->place, why.message);
-    return NULL;
-  }
+  if (!text) return error_null(err, ERR_BadValue, "%s: %s.", s->place, why.message);
   if (text[strspn(text, " \t\r\n")] != '{') return not_a_report(s, "it does not start with {", err);
   bson_t *parsed = bson_new_from_json((const uint8_t *)replaced(a, text, '$', HIDDEN_DOLLAR), -1, &bad);
   if (!parsed) return not_a_report(s, bad.message, err);

@@ -20,10 +20,8 @@ const bson_t *request_through_launcher(struct arena *a, const char *folder, bson
   bson_value_t result;
   BSON_APPEND_BOOL(request, "bson", true);
   if (!launcher_request(a, folder, request, &reply, err)) return NULL;
-  if (!doc_value(reply, "bson", &result) || result.value_type != BSON_TYPE_BINARY) {
-    (void)error_set(err, ERR_ProtocolError, "The launcher's reply has no result.");
-    return NULL;
-  }
+  if (!doc_value(reply, "bson", &result) || result.value_type != BSON_TYPE_BINARY)
+    return error_null(err, ERR_ProtocolError, "The launcher's reply has no result.");
   const uint8_t *data = result.value.v_binary.data;
   size_t len = result.value.v_binary.data_len;
   return doc_validate(data, len, err) ? arena_bson_view(a, data, len) : NULL;

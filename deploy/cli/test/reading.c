@@ -61,8 +61,7 @@ const char *operation_text(struct arena *a, const bson_t *doc) {
 // --- arrays ---
 
 void sentences_add(struct arena *a, struct sentences *s, const char *text) {
-  s->all = arena_grow(a, s->all, s->n, &s->cap, sizeof *s->all);
-  s->all[s->n++] = text;
+  ARENA_PUSH(a, s->all, s->n, s->cap, text);
 }
 
 void sentences_add_array(struct arena *a, struct sentences *s, const bson_t *doc, const char *name) {

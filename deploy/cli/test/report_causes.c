@@ -26,8 +26,7 @@ struct requests { // suspects, or the events of faults
 };
 
 static void add_request(struct arena *a, struct requests *list, const bson_t *doc) {
-  list->all = arena_grow(a, list->all, list->n, &list->cap, sizeof(const bson_t *));
-  list->all[list->n++] = doc;
+  ARENA_PUSH(a, list->all, list->n, list->cap, doc);
 }
 
 static void add_cause(struct report *r, size_t *cap, struct cause cause) {

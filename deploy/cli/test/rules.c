@@ -93,8 +93,7 @@ static bool add_rule(struct shard_rules *rules, const char *pattern, const char 
     return i < rules->source_start ||
            error_set(err, ERR_BadValue, "%s: the pattern '%s' already has a shard key.", place, pattern);
   }
-  rules->all = arena_grow(y->arena, rules->all, rules->n, &rules->cap, sizeof *rules->all);
-  rules->all[rules->n++] = (struct shard_rule){arena_strdup(y->arena, pattern), key};
+  ARENA_PUSH(y->arena, rules->all, rules->n, rules->cap, (struct shard_rule){arena_strdup(y->arena, pattern), key});
   return true;
 }
 

@@ -34,8 +34,7 @@ bool gate_enter(struct gate *g, const struct request *r, enum retry_class class,
   if (!keeps_out(GATE_FAILOVER, class)) return true;
   while (keeps_out(state_now(g, l), class))
     if (!wait_uncharged(r->op, &g->opened, g->until_ms - loop_now_ms(l), err)) return false;
-  g->users = array_grow(g->users, &g->cap, g->n + 1, sizeof *g->users);
-  g->users[g->n++] = (struct gate_user){r, class};
+  ARRAY_PUSH(g->users, g->n, g->cap, (struct gate_user){r, class});
   return true;
 }
 

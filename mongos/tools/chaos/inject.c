@@ -95,14 +95,13 @@ bool inject_migration(struct operation *op, struct router *rt, const char *ns, u
 // Finds the primary, and checks that the set has a majority without it.
 static bool find_dispensable_primary(struct operation *op, struct replica_set *set, const char **host,
                                      struct error *err) {
-  bson_t *status = arena_bson(op->arena), members, member;
+  bson_t *status = arena_bson(op->arena), member;
   struct remote_command command = {.db = "admin", .body = status, .timeout_ms = CALL_MS};
   const bson_t *reply;
-  bson_iter_t it;
   int all = 0, secondaries = 0;
   BSON_APPEND_INT32(status, "replSetGetStatus", 1);
   if (!replica_set_call(op, set, READ_PRIMARY, NULL, true, &command, &reply, host, err)) return false;
-  for (bool any = doc_doc(reply, "members", &members) && bson_iter_init(&it, &members); any && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(reply, "members"); bson_iter_next(&it);) {
     iter_doc(&member, &it);
     all++;
     secondaries += !strcmp(doc_str(&member, "stateStr", ""), "SECONDARY");

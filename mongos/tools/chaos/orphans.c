@@ -57,8 +57,7 @@ static bool is_in_use(struct operation *op, struct router *rt, const struct memb
 
 static bson_t *filter_of(struct arena *a, const bson_t *task) {
   bson_t *filter = arena_bson(a);
-  bson_iter_t id;
-  if (doc_get(task, "_id", &id)) doc_append_iter(filter, NULL, &id);
+  doc_append_field(filter, NULL, task, "_id");
   return filter;
 }
 

@@ -64,8 +64,7 @@ static bool load_routing(struct operation *op, const struct listing *l, struct r
 }
 
 static void add_row(struct listing *l, struct row row) {
-  l->rows = arena_grow(l->arena, l->rows, l->n_rows, &l->capacity, sizeof *l->rows);
-  l->rows[l->n_rows++] = row;
+  ARENA_PUSH(l->arena, l->rows, l->n_rows, l->capacity, row);
   l->bytes += ROW_BYTES + row.min->len + row.max->len;
 }
 
@@ -115,7 +114,7 @@ static bool select_point(struct listing *l, const struct shard_key *key, struct 
     doc_append_iter(equality, "$eq", &field);
     bson_append_document_end(nested, equality);
     const bson_t *value = ITER_DOC(&field);
-    if (bson_iter_init(&it, value) && bson_iter_next(&it) && *bson_iter_key(&it) == '$')
+    if (doc_first(value, &it) && *bson_iter_key(&it) == '$')
       return error_set(err, ERR_BadValue, "--find needs a value for %s, and not a condition.", key->paths[i]);
   }
   const struct match *m = match_parse(l->arena, nested, &(struct match_options){0}, err);

@@ -60,8 +60,7 @@ static bool list_collections(struct operation *op, struct reset *x, const char *
     const bson_t *entry = ITER_DOC(&it);
     const char *name = doc_str(entry, "name", "");
     if (strncmp(name, "system.", strlen("system.")) == 0) continue;
-    all->list = arena_grow(x->arena, all->list, all->n, &all->capacity, sizeof *all->list);
-    all->list[all->n++] = arena_printf(x->arena, "%s.%s", db, name);
+    ARENA_PUSH(x->arena, all->list, all->n, all->capacity, arena_printf(x->arena, "%s.%s", db, name));
   }
   return true;
 }

@@ -96,8 +96,7 @@ struct finding describe_key_update(struct arena *a, const struct statement *s, c
 // A sort pattern is valid or is about to be rejected, so it is reduced to its directions.
 static const bson_t *sort_shape(struct arena *a, const bson_t *sort) {
   bson_t *shape = arena_bson(a);
-  bson_iter_t it;
-  for (bool more = sort != NULL && bson_iter_init(&it, sort); more && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(sort); bson_iter_next(&it);)
     BSON_APPEND_INT32(shape, bson_iter_key(&it), iter_is_number(&it) && iter_i64(&it) > 0 ? 1 : -1);
   return shape;
 }

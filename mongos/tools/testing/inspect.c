@@ -53,9 +53,7 @@ static void add_unique_spec(struct records *all, struct collection_record *c, co
     if (doc_equal_bytes(c->unique_specs[i], spec)) return;
   }
   if (c->n_unique_specs == MAX_UNIQUE_SPECS || spec->len > MAX_SHAPE_BYTES) return;
-  c->unique_specs =
-      arena_grow(all->arena, c->unique_specs, c->n_unique_specs, &c->unique_specs_capacity, sizeof(const bson_t *));
-  c->unique_specs[c->n_unique_specs++] = doc_copy(all->arena, spec);
+  ARENA_PUSH(all->arena, c->unique_specs, c->n_unique_specs, c->unique_specs_capacity, doc_copy(all->arena, spec));
 }
 
 void note_unique_indexes(struct records *all, const char *ns, const bson_t *indexes) {

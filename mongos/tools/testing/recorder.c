@@ -355,8 +355,8 @@ static bool end_generation(void *ctx, const void *key, size_t len, void *value) 
   bool searches = c->ids_unchecked && c->sharded;
   c->ids_unchecked = false;
   if (!searches) return true;
-  x->searches = arena_grow(x->arena, x->searches, x->n, &x->capacity, sizeof *x->searches);
-  x->searches[x->n++] = describe_duplicate_ids(x->arena, arena_strdup(x->arena, c->ns), c->key->pattern);
+  ARENA_PUSH(x->arena, x->searches, x->n, x->capacity,
+             describe_duplicate_ids(x->arena, arena_strdup(x->arena, c->ns), c->key->pattern));
   return true;
 }
 

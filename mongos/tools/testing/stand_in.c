@@ -87,7 +87,7 @@ bool stand_in_answer(struct router *rt, struct operation *op, struct connection 
   struct role role;
   bson_iter_t first;
   find_role(rt, &role);
-  if (role.set == NULL || !bson_iter_init(&first, &m->body) || !bson_iter_next(&first)) return false;
+  if (role.set == NULL || !doc_first(&m->body, &first)) return false;
   const char *name = bson_iter_key(&first);
   if (!is_answered(rt, &role, name)) return false;
   role.set = arena_strdup(op->arena, role.set); // the settings may change during the authorization

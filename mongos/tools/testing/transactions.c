@@ -71,8 +71,7 @@ static bool contains(const struct names *names, const char *ns) {
 
 static void add(struct arena *a, struct names *names, const char *ns) {
   if (names->n == MAX_NAMESPACES || contains(names, ns)) return;
-  names->list = arena_grow(a, names->list, names->n, &names->capacity, sizeof *names->list);
-  names->list[names->n++] = arena_strdup(a, ns);
+  ARENA_PUSH(a, names->list, names->n, names->capacity, arena_strdup(a, ns));
 }
 
 // --- key values ---

@@ -85,8 +85,7 @@ static void join_neighbours(struct quantiles *q) {
 
 static void add_point(struct quantiles *q, struct point p) {
   if (q->n == MAX_POINTS) join_neighbours(q);
-  q->points = array_grow(q->points, &q->cap, q->n + 1, sizeof *q->points);
-  q->points[q->n++] = p;
+  ARRAY_PUSH(q->points, q->n, q->cap, p);
   q->total += p.weight;
 }
 

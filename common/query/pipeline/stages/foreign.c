@@ -58,8 +58,8 @@ bool stage_check_path(const bson_value_t *path, struct error *err) {
 
 bool stages_make_documents(const bson_t *stages) {
   bson_iter_t it, stage;
-  return bson_iter_init(&it, stages) && bson_iter_next(&it) && BSON_ITER_HOLDS_DOCUMENT(&it) &&
-         bson_iter_recurse(&it, &stage) && bson_iter_next(&stage) && strcmp(bson_iter_key(&stage), "$documents") == 0;
+  return doc_first(stages, &it) && BSON_ITER_HOLDS_DOCUMENT(&it) && bson_iter_recurse(&it, &stage) &&
+         bson_iter_next(&stage) && strcmp(bson_iter_key(&stage), "$documents") == 0;
 }
 
 static bool has_operator(struct elements e, const char *const *names) {

@@ -171,8 +171,7 @@ void join_restrict(struct join *j, const bson_t *filter) {
 
 static void ask(struct join *j, struct asking *x, struct probe *p) {
   if (x->n && x->probes[x->n - 1] == p) return; // [1, 1]
-  x->probes = arena_grow(j->arena, x->probes, x->n, &x->cap, sizeof *x->probes);
-  x->probes[x->n++] = p;
+  ARENA_PUSH(j->arena, x->probes, x->n, x->cap, p);
 }
 
 static struct asking *asking_for(const struct join *j, const bson_value_t *v, struct buf *key) {
@@ -244,9 +243,8 @@ static bool take_docs(struct join *j, struct error *err) {
     doc = arena_bson_copy(j->arena, bson_get_data(doc), doc->len);
     struct probe *p = probe_of(j, doc, err);
     if (!p) return false;
-    j->docs = arena_grow(j->arena, j->docs, j->n_docs, &j->cap_docs, sizeof *j->docs);
-    j->docs[j->n_docs++] =
-        (struct local_doc){doc, metadata_written(pipeline_metadata(j->stage->pipeline), j->arena), p};
+    ARENA_PUSH(j->arena, j->docs, j->n_docs, j->cap_docs,
+               (struct local_doc){doc, metadata_written(pipeline_metadata(j->stage->pipeline), j->arena), p});
   }
   if (j->want < LARGEST_BATCH) j->want *= 2;
   return true;
@@ -265,8 +263,7 @@ static void offer_to(struct offer *o, const struct asking *x) {
   for (size_t i = 0; x && i < x->n; i++) {
     struct probe *p = x->probes[i];
     if ((p->n && p->partners[p->n - 1] == o->place) || !match_doc(p->match, o->doc)) continue;
-    p->partners = arena_grow(o->j->arena, p->partners, p->n, &p->cap, sizeof *p->partners);
-    p->partners[p->n++] = o->place;
+    ARENA_PUSH(o->j->arena, p->partners, p->n, p->cap, o->place);
     o->taken = true;
   }
 }
@@ -284,8 +281,7 @@ static void add_partner(struct join *j, const bson_t *doc) {
   offer_to(&o, &j->nulls);
   match_path_each(j->foreign_path, doc, offer_value, &o);
   if (!o.taken) return; // changed since it was found
-  j->partners = arena_grow(j->arena, j->partners, j->n_partners, &j->cap_partners, sizeof *j->partners);
-  j->partners[j->n_partners++] = doc;
+  ARENA_PUSH(j->arena, j->partners, j->n_partners, j->cap_partners, doc);
 }
 
 static bool open_read(struct join *j, const bson_t *filter, struct error *err) {

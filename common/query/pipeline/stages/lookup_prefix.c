@@ -60,8 +60,7 @@ static struct variables *variables_with(const struct lookup_prefix *c, struct ar
 static struct variables *constant_variables(const struct lookup_prefix *c, struct arena *a) {
   const bson_t *outer = stage_let(c->stage);
   bson_t *let = arena_bson(a);
-  bson_iter_t it;
-  for (bool more = outer && bson_iter_init(&it, outer); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(outer); bson_iter_next(&it);) {
     if (!budget_check(pipeline_budget(c->stage->pipeline), NULL)) return NULL;
     if (!doc_has(c->own_variables, bson_iter_key(&it))) doc_append_iter(let, NULL, &it);
   }
@@ -162,8 +161,8 @@ static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bs
       *outcome = READ_NO_MEMORY;
       break;
     }
-    c->docs = arena_grow(c->arena, c->docs, c->n, &capacity, sizeof *c->docs);
-    c->docs[c->n++] = (struct key){arena_memdup(c->arena, bson_get_data(doc), doc->len), doc->len};
+    ARENA_PUSH(c->arena, c->docs, c->n, capacity,
+               (struct key){arena_memdup(c->arena, bson_get_data(doc), doc->len), doc->len});
   }
   host->end(read);
   return ok;

@@ -227,8 +227,7 @@ static void offer_value(void *offer, const bson_value_t *v) {
   struct wanted *w = key_table_get(&x->wanted, key_of(x, v));
   if (!w || !w->is_queried || !begin_edges(x->g, w)) return;
   struct edges *e = w->collected;
-  e->targets = arena_grow(x->g->memory->arena, e->targets, e->n, &e->capacity, sizeof(struct vertex *));
-  e->targets[e->n++] = o->vertex;
+  ARENA_PUSH(x->g->memory->arena, e->targets, e->n, e->capacity, o->vertex);
 }
 
 // Records a result of the running query under each of its values. If the budget ends, the next spending fails.

@@ -183,8 +183,7 @@ static struct group *group_of(struct stage *s, struct group_stage *g, const bson
   group = group_new(s, g, id, (struct key){g->key.data, g->key.len}, err);
   if (!group) return NULL;
   key_table_add(&g->by_key, g->held, group);
-  g->groups = array_grow(g->groups, &g->cap, g->n + 1, sizeof *g->groups);
-  g->groups[g->n++] = group;
+  ARRAY_PUSH(g->groups, g->n, g->cap, group);
   g->bytes += 2 * sizeof(struct group *);
   for (size_t i = 0; i < g->n_fields; i++) g->bytes += group->accumulators[i].bytes;
   return group;
@@ -208,8 +207,7 @@ static bson_value_t displaced_set(struct arena *a, const bson_value_t *set, uint
   void **elements = NULL;
   size_t n = 0, capacity = 0;
   for (bson_iter_t it = value_elements(set); bson_iter_next(&it);) {
-    elements = arena_grow(a, elements, n, &capacity, sizeof *elements);
-    elements[n++] = arena_memdup(a, bson_iter_value(&it), sizeof(bson_value_t));
+    ARENA_PUSH(a, elements, n, capacity, arena_memdup(a, bson_iter_value(&it), sizeof(bson_value_t)));
   }
   displace(elements, n, seed);
   for (size_t i = 0; i < n; i++) bson_array_add_value(&out, *(bson_value_t *)elements[i]);

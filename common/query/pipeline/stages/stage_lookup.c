@@ -186,8 +186,7 @@ static bool evaluate_let(const struct stage *s, const struct lookup *l, const bs
     if (value_is_missing(&v)) v.value_type = BSON_TYPE_UNDEFINED; // as let_evaluate() has it
     doc_append_value(let, l->let[i].name, &v);
   }
-  bson_iter_t it;
-  for (bool more = outer && bson_iter_init(&it, outer); more && bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(outer); bson_iter_next(&it);) {
     if (!budget_check(pipeline_budget(s->pipeline), err)) return false;
     if (!doc_has(let, bson_iter_key(&it))) doc_append_iter(let, NULL, &it);
   }
@@ -242,8 +241,7 @@ static void keep(struct kept *k, const bson_t *doc) {
     cache_memory_clear(k->memory);
     return;
   }
-  k->docs = arena_grow(k->memory->arena, k->docs, k->n, &k->cap, sizeof *k->docs);
-  k->docs[k->n++] = arena_bson_copy(k->memory->arena, bson_get_data(doc), doc->len);
+  ARENA_PUSH(k->memory->arena, k->docs, k->n, k->cap, arena_bson_copy(k->memory->arena, bson_get_data(doc), doc->len));
 }
 
 static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {

@@ -103,8 +103,7 @@ static bool parse_output(struct window_parser *p, struct output *o, const bson_v
 static bool parse_outputs(struct stage_parser *p, struct window_stage *w, const bson_value_t *spec) {
   struct window_parser wp = {.stage = p, .sort = w->sort, .n_sort = w->sort ? bson_count_keys(w->sort) : 0};
   bson_t *set = arena_bson(p->arena), *clean = arena_bson(p->arena);
-  size_t n = 0;
-  for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) n++;
+  size_t n = value_count(spec);
   w->outputs = arena_zalloc(p->arena, n * sizeof *w->outputs);
   for (bson_iter_t it = value_elements(spec); bson_iter_next(&it); w->n_outputs++) {
     struct output *o = &w->outputs[w->n_outputs];
@@ -143,7 +142,7 @@ static bool parse_computing(struct stage_parser *p, struct stage *s, bool *added
     if (!sort || !sort_describe_by(sort, pipeline_metadata(s->pipeline), p->err)) return false;
     sort_collate(sort, pipeline_collation(s->pipeline));
     w->rows.sort = sort;
-    if (bson_count_keys(w->sort) == 1 && bson_iter_init(&it, w->sort) && bson_iter_next(&it)) {
+    if (bson_count_keys(w->sort) == 1 && doc_first(w->sort, &it)) {
       w->rows.sort_path = bson_iter_key(&it);
     }
   }

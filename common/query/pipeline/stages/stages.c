@@ -55,7 +55,7 @@ struct sort_stage {
 // Returns whether the pattern begins with {$meta: "randVal"}. Random values have no ties for later fields to break.
 static bool is_random_order(const bson_t *pattern) {
   bson_iter_t it;
-  if (!bson_iter_init(&it, pattern) || !bson_iter_next(&it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
+  if (!doc_first(pattern, &it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
   const bson_t *key = ITER_DOC(&it);
   return bson_count_keys(key) == 1 && strcmp(doc_str(key, "$meta", ""), "randVal") == 0;
 }

@@ -29,8 +29,7 @@ static bool evaluate_documents(struct stage *s, struct documents *d, struct erro
   if (!value_is_array(&v)) {
     return error_set(err, 5858203, "$documents stage must be an array of objects: %s", value_text(a, &v));
   }
-  size_t n = 0;
-  for (bson_iter_t it = value_elements(&v); bson_iter_next(&it);) n++;
+  size_t n = value_count(&v);
   d->list = arena_alloc(a, n * sizeof *d->list);
   for (bson_iter_t it = value_elements(&v); bson_iter_next(&it); d->n++) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {

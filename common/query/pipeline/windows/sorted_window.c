@@ -172,8 +172,7 @@ const size_t *sorted_window_select(const struct sorted_window *s, size_t limit, 
   bool distinct = s->kind == DISTINCT;
   *n = 0;
   for (size_t i = 0; i < s->n && (distinct || i < limit) && spend(s); i = distinct ? end_of_run(s, i) : i + 1) {
-    rows = arena_grow(scratch, rows, *n, &capacity, sizeof *rows);
-    rows[(*n)++] = s->sorted[i]->row;
+    ARENA_PUSH(scratch, rows, *n, capacity, s->sorted[i]->row);
   }
   // The order of arrival decides between equal values, and a column on disk is read fastest in that order.
   (void)budget_sort(s->rows->budget, rows, *n, sizeof *rows, compare_rows, NULL);

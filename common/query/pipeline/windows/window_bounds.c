@@ -71,7 +71,7 @@ static bool check_sort(struct window_parser *p, const struct window_bounds *b) {
   bool whole = b->lower.kind == BOUND_UNBOUNDED && b->upper.kind == BOUND_UNBOUNDED;
   if (!b->range) return p->sort || whole || error_set(err, 5339901, "Document-based bounds require a sortBy");
   if (p->n_sort != 1) return error_set(err, 5339902, "Range-based bounds require sortBy a single field");
-  return (bson_iter_init(&it, p->sort) && bson_iter_next(&it) && value_double(bson_iter_value(&it)) > 0) ||
+  return (doc_first(p->sort, &it) && value_double(bson_iter_value(&it)) > 0) ||
          error_set(err, 8947401, "Range-based bounds require an ascending sortBy");
 }
 

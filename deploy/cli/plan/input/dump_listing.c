@@ -81,8 +81,7 @@ static bool read_metadata(struct arena *a, struct input *s, const bson_t **metad
 static bool keep(struct listing *l, struct listed_file *f, enum file_kind kind, const char *stem, struct error *err) {
   f->kind = kind;
   f->stem = stem ? stem : f->path;
-  l->all = arena_grow(l->dump->arena, l->all, l->n, &l->cap, sizeof(struct listed_file *));
-  l->all[l->n++] = f;
+  ARENA_PUSH(l->dump->arena, l->all, l->n, l->cap, f);
   if (kind == FILE_EXPORT && !f->is_bundled) (void)map_puts(l->loose_exports, basename(f->stem), f);
   const struct listed_file *earlier = map_puts(l->by_stem[kind], f->stem, f);
   return !earlier || strcmp(earlier->path, f->path) != 0 ||

@@ -83,8 +83,7 @@ static void take_inserts(struct entry *x, int64_t documents) {
 }
 
 static void copy_as(bson_t *to, const char *name, const bson_t *from, const char *old_name) {
-  bson_iter_t it;
-  if (doc_get(from, old_name, &it)) doc_append_iter(to, name, &it);
+  doc_append_field(to, name, from, old_name);
 }
 
 // Takes one statement of update or delete, or one operation of bulkWrite. Redaction also hides the field `multi`.

@@ -158,10 +158,7 @@ static bool is_empty_compressed_file(struct input *s) {
 struct input *input_open(const char *path, struct progress *progress, struct error *err) {
   bool is_stdin = !strcmp(path, "-");
   int fd = is_stdin ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
-  if (fd < 0) {
-    (void)error_set(err, ERR_BadValue, "Cannot read %s: %s.", path, strerror(errno));
-    return NULL;
-  }
+  if (fd < 0) return error_null(err, ERR_BadValue, "Cannot read %s: %s.", path, strerror(errno));
   (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
   struct input *s = object_new(sizeof *s);
   *s = (struct input){

@@ -215,8 +215,7 @@ static void offer_example(struct queries *q, struct query_shape *s, const bson_t
   s->with_values++;
   if (place >= q->max_examples) return;
   if (s->n_examples < q->max_examples) {
-    s->examples = array_grow(s->examples, &s->cap, s->n_examples + 1, sizeof *s->examples);
-    s->examples[s->n_examples++] = s->examples[place];
+    ARRAY_PUSH(s->examples, s->n_examples, s->cap, s->examples[place]);
   } else {
     free_example(q, s->examples[place]);
   }
@@ -247,8 +246,7 @@ static void keep_assignment(struct queries *q, struct field_updates *u, const st
   if (s->update.value_type != BSON_TYPE_DOCUMENT || !filter_equality(s->filter, "_id", &id)) return;
   const bson_t *update = VALUE_DOC(&s->update);
   if (!doc_doc(update, "$set", &set) || !doc_value(&set, path, &value)) return;
-  u->assignments = arena_grow(q->arena, u->assignments, u->n_assignments, &u->cap, sizeof *u->assignments);
-  u->assignments[u->n_assignments++] = assignment_of(&id, &value);
+  ARENA_PUSH(q->arena, u->assignments, u->n_assignments, u->cap, assignment_of(&id, &value));
   q->n_assignments++;
 }
 

@@ -20,8 +20,7 @@ struct query_file *query_sources_add(struct query_sources *s, const char *name) 
   struct query_file *f = arena_alloc(a, sizeof *f);
   *f = (struct query_file){.name = arena_strdup(a, name)};
   entries_begin(&f->entries, s->queries, s->scratch, s->hidden);
-  s->all = arena_grow(a, s->all, s->n, &s->cap, sizeof(struct query_file *));
-  s->all[s->n++] = f;
+  ARENA_PUSH(a, s->all, s->n, s->cap, f);
   return f;
 }
 

@@ -59,10 +59,9 @@ static const bson_t *create_command(struct arena *a, const struct target *t) {
       "collation", "timeseries", "clusteredIndex", "expireAfterSeconds", "capped", "size", "max", "viewOn", "pipeline"};
   const bson_t *options = part_at(a, t->spooled->metadata, "options");
   bson_t *command = arena_bson(a);
-  bson_iter_t it;
   BSON_APPEND_UTF8(command, "create", t->name.collection);
   for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
-    if (doc_get(options, kept[i], &it)) doc_append_iter(command, NULL, &it);
+    doc_append_field(command, NULL, options, kept[i]);
   }
   return command;
 }

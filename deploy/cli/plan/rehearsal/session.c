@@ -27,8 +27,7 @@ const bson_t *session_send(struct session *s, const struct remote_command *comma
   const bson_t *reply;
   timed.timeout_ms = COMMAND_TIMEOUT_MS;
   if (!child_caught_signal()) return remote_call(s->op, s->remotes, s->router, &timed, &reply, err) ? reply : NULL;
-  (void)error_set(err, ERR_Interrupted, "It was interrupted.");
-  return NULL;
+  return error_null(err, ERR_Interrupted, "It was interrupted.");
 }
 
 const bson_t *session_run(struct session *s, const char *db, const bson_t *body, struct error *err) {
@@ -76,8 +75,7 @@ void session_note(struct session *s, const char *format, ...) {
   struct rehearsal *r = s->rehearsal;
   va_list arguments;
   va_start(arguments, format);
-  r->notes = arena_grow(s->plan->arena, r->notes, r->n_notes, &r->notes_cap, sizeof *r->notes);
-  r->notes[r->n_notes++] = arena_vprintf(s->plan->arena, format, arguments);
+  ARENA_PUSH(s->plan->arena, r->notes, r->n_notes, r->notes_cap, arena_vprintf(s->plan->arena, format, arguments));
   va_end(arguments);
 }
 

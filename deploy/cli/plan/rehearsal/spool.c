@@ -64,8 +64,7 @@ struct spooled_collection *spool_declare(struct spool *s, const char *ns, const 
   c->min_document_cost = fmax(MIN_DOCUMENT_COST, INDEX_ENTRY_COST * (double)indexes);
   c->is_time_series = doc_has(options, "timeseries");
   c->is_view = doc_has(options, "viewOn") && !c->is_time_series;
-  s->collections = arena_grow(s->arena, s->collections, s->n, &s->cap, sizeof(struct spooled_collection *));
-  s->collections[s->n++] = c;
+  ARENA_PUSH(s->arena, s->collections, s->n, s->cap, c);
   return c;
 }
 

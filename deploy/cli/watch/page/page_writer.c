@@ -66,7 +66,7 @@ static void find_primary(struct operation *op, struct page_writer *w) {
 }
 
 static const bson_t *insert_command(struct arena *a, int64_t id, const uint8_t session[16], int64_t txn) {
-  bson_t *body = arena_bson(a), lsid;
+  bson_t *body = arena_bson(a);
   BCON_APPEND(body, "insert", COLLECTION, "documents", "[", "{", "_id", BCON_INT64(id), "}", "]", "writeConcern", "{",
               "w", "majority", "}", "txnNumber", BCON_INT64(txn));
   BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");

@@ -31,10 +31,7 @@ const bson_t *writer_call(struct operation *op, struct watch_writer *w, const ch
                           int64_t timeout_ms, struct error *err) {
   struct remote_command command = {.db = db, .body = body, .timeout_ms = timeout_ms};
   const char *host = recipient_address(w);
-  if (!host) {
-    (void)error_set(err, ERR_HostUnreachable, "No %s is available", w->feed->plain ? "primary" : "router");
-    return NULL;
-  }
+  if (!host) return error_null(err, ERR_HostUnreachable, "No %s is available", w->feed->plain ? "primary" : "router");
   const bson_t *reply;
   bool ok = connections_call(op, &w->connections, host, &command, &reply, err) && check_write_reply(reply, err);
   return ok ? reply : NULL;

@@ -30,8 +30,8 @@ static void adopt_chunks(struct watch_writer *w, const bson_t *reply) {
     const char *shard = doc_str(&chunk, "shard", "");
     if (!doc_doc(&chunk, "min", &min)) continue;
     if (!map_gets(w->owners, shard)) map_puts(w->owners, shard, arena_strdup(w->feed->arena, shard));
-    w->ranges = arena_grow(w->feed->arena, w->ranges, w->n_ranges, &w->range_capacity, sizeof *w->ranges);
-    w->ranges[w->n_ranges++] = (struct hash_range){doc_i64(&min, "_id", INT64_MIN), map_gets(w->owners, shard)};
+    ARENA_PUSH(w->feed->arena, w->ranges, w->n_ranges, w->range_capacity,
+               (struct hash_range){doc_i64(&min, "_id", INT64_MIN), map_gets(w->owners, shard)});
   }
   if (w->n_ranges) qsort(w->ranges, w->n_ranges, sizeof *w->ranges, compare_ranges);
 }

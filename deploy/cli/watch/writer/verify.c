@@ -51,8 +51,8 @@ static void group_by_shard(struct verification *v) {
     size_t i = 0;
     while (i < v->n && strcmp(v->checks[i].shard, shard) != 0) i++;
     if (i == v->n) {
-      v->checks = arena_grow(w->feed->arena, v->checks, v->n, &v->capacity, sizeof *v->checks);
-      v->checks[v->n++] = (struct shard_check){.writer = v->writer, .shard = shard, .missing = &v->missing};
+      ARENA_PUSH(w->feed->arena, v->checks, v->n, v->capacity,
+                 (struct shard_check){.writer = v->writer, .shard = shard, .missing = &v->missing});
     }
     numbers_add(&v->checks[i].numbers, number);
     v->checks[i].unverified++;
