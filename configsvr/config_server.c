@@ -1,7 +1,6 @@
 // The config server as others see it.
 #include "configsvr/config_server.h"
 
-#include "common/bson/doc.h"
 #include "common/tools/control/discovery.h"
 
 const char *config_connection_string(struct arena *a, const struct config_server *cs) {

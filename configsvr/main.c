@@ -1,12 +1,10 @@
 // The config server's process: a node with the catalog's commands, and the balancer's thread beside it.
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/node/replication/member_quiesce.h"
 #include "common/repl/retire.h"
 #include "common/service/daemon.h"
-#include "common/store/change.h"
 #include "common/node/users/initial_root.h"
 #include "common/store/change_reader.h"
 #include "configsvr/balancer/balancer.h"

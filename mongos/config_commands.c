@@ -1,9 +1,4 @@
 // Commands that the config servers carry out: balancer, zones, shards. Forwarded under their internal names.
-#include <string.h>
-
-#include "common/base/clock.h"
-#include "common/base/log.h"
-#include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/body.h"

@@ -1,8 +1,6 @@
 // Defaults of read and write concern on a router. See rw_defaults.h.
 #include "mongos/rw_defaults.h"
 
-#include <string.h>
-
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "common/base/invariant.h"
-#include "common/bson/doc.h"
 #include "proto/bytes.h"
 #include "proto/compress.h"
 #include "proto/message.h"

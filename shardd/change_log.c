@@ -2,7 +2,6 @@
 #include "shardd/change_log.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/buf.h"
 #include "common/base/log.h"

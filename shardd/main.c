@@ -13,7 +13,6 @@
 #include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/service/faults/faults.h"
-#include "common/store/change.h"
 #include "common/node/users/initial_root.h"
 #include "common/store/change_reader.h"
 #include "shardd/background.h"

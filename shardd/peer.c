@@ -1,8 +1,6 @@
 // Commands to other shards and to the config server.
 #include "shardd/peer.h"
 
-#include <string.h>
-
 bool peer_call(struct operation *op, struct shard *sh, const char *shard, const char *db, const bson_t *body,
                int64_t timeout_ms, bool idempotent, const bson_t **reply, struct error *err) {
   struct replica_set *set = shard_registry_get(op, sh->shards, shard, err);

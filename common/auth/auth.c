@@ -7,7 +7,6 @@
 #include "common/auth/client_time.h"
 #include "common/auth/login.h"
 #include "common/auth/names.h"
-#include "common/auth/restrictions.h"
 #include "common/auth/rules/rules.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"

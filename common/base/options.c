@@ -2,7 +2,6 @@
 #include "common/base/options.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/buf.h"

@@ -4,7 +4,6 @@
 // paths that meet an array must meet the same one (CannotIndexParallelArrays), and are expanded together.
 #include "common/bson/index_keys.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/breath.h"

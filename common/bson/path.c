@@ -1,7 +1,6 @@
 // Walking dotted paths.
 #include "common/bson/path.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"

@@ -1,7 +1,6 @@
 // Documents as text, in the form of MongoDB's messages: { a: 1, b: "x", c: MinKey }.
 #include <inttypes.h>
 #include <math.h>
-#include <string.h>
 
 #include "common/bson/doc.h"
 

@@ -8,14 +8,12 @@
 
 #include <string.h>
 
-#include "common/bson/doc.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/breathe.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/service/requests/concern_error.h"
 #include "common/store/mvcc/floor.h"
-#include "proto/reply.h"
 
 struct held_access {
   struct node *node;

@@ -3,11 +3,8 @@
 //
 // Applying happens right here, in the callback that learned of the commit, as long as the entries are in memory and it
 // takes no longer than a slice; a fiber goes on with the rest (replay after a start, a member that catches up).
-#include <stdlib.h>
-
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
-#include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/period.h"

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/base/log.h"
-#include "common/bson/doc.h"
 #include "common/net/loop/period.h"
 #include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"

@@ -4,7 +4,6 @@
 #include "common/base/clock.h"
 #include "common/net/loop/trace.h"
 #include "common/repl/overlay/hooks.h"
-#include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
 #include "common/store/files/freeze.h"

@@ -6,8 +6,6 @@
 // small.
 #include "common/sharding/split_points.h"
 
-#include <string.h>
-
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 

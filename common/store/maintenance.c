@@ -14,14 +14,12 @@
 // early checkpoint. There is at most one in five seconds, and none while a heavy load causes checkpoints more often.
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
-#include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/page_cache.h"

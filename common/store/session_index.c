@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/memory.h"
-
 enum { HALF_UUID = 8 }; // successors share the second half of their UUIDs
 
 static uint64_t last_stamp;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/base/invariant.h"
-#include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"

@@ -14,8 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/base/clock.h"
-#include "common/base/log.h"
 #include "common/store/files/copy.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/internal.h"

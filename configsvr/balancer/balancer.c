@@ -2,7 +2,6 @@
 #include "configsvr/balancer/balancer.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/log.h"
 #include "common/base/memory.h"

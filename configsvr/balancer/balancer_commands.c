@@ -1,6 +1,5 @@
 // balancerStart, balancerStop, balancerStatus, balancerCollectionStatus.
 #include <math.h>
-#include <string.h>
 
 #include "common/bson/doc.h"
 #include "configsvr/balancer/balancer.h"

@@ -4,8 +4,6 @@
 // versions change, so nobody has to refresh.
 #include "configsvr/balancer/balancer_merge.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"

@@ -4,12 +4,10 @@
 //
 // The round first looks for migrations that neither orphans nor a recent failure block. Only the shards that remain
 // available then repeat a failed migration. The round also reports what hinders it (obstacles.h).
-#include <string.h>
 #include <time.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/bson/doc.h"
 #include "configsvr/balancer/balancer_merge.h"
 #include "configsvr/balancer/drain_orphans.h"
 #include "configsvr/balancer/failed_moves.h"

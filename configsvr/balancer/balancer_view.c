@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/log.h"
 #include "common/bson/doc_array.h"
 
 bool view_config_call(struct operation *op, struct balancer_term *term, const char *db, const bson_t *body,

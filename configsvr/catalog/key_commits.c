@@ -2,8 +2,6 @@
 //
 // Both name the epoch that they begin with and the one that they make, by which a repetition is known. An error with
 // `refused: true` says that it is not committed; any other leaves that open.
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/bson/path.h"
 #include "common/query/collection_kind.h"
 #include "mongos/routing/placement.h"
 

@@ -1,8 +1,6 @@
 // The table of the commands about chunks, and clearJumboFlag.
 #include "mongos/chunks/chunk_commands.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "mongos/chunks/chunk_lookup.h"
 #include "mongos/ddl/ddl.h"

@@ -1,8 +1,6 @@
 // Which chunk an administrator means.
 #include "mongos/chunks/chunk_lookup.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/routing_cache.h"

@@ -1,6 +1,4 @@
 // moveChunk and moveRange: checked here, done by the config servers, which order the donor to move.
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/chunks/chunk_commands.h"

@@ -7,7 +7,6 @@
 #include "mongos/chunks/chunk_commands.h"
 #include "mongos/chunks/chunk_lookup.h"
 #include "mongos/ddl/ddl.h"
-#include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "proto/reply.h"
 

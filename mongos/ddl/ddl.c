@@ -13,7 +13,6 @@
 #include "mongos/ddl/departed_drops.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
-#include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_list.h"
 #include "mongos/rw_defaults.h"
 #include "proto/reply.h"

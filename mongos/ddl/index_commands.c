@@ -1,6 +1,4 @@
 // createIndexes and dropIndexes go to every shard that has a part of the collection; listIndexes asks one.
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"

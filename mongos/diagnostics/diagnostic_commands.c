@@ -4,7 +4,6 @@
 #include "common/bson/doc.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/profile.h"
-#include "mongos/ddl/ddl.h"
 #include "mongos/diagnostics/hello.h"
 #include "mongos/reads/aggregate.h"
 

@@ -3,8 +3,6 @@
 // A router's reply changes only when it shuts down. Its topologyVersion lets drivers learn of that at once.
 #include "mongos/diagnostics/hello.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/server/advertised.h"

@@ -4,7 +4,6 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/realistic.h"
 #include "mongos/reads/aggregate.h"
-#include "mongos/routing/forward.h"
 
 struct distribution_job {
   struct request *r;

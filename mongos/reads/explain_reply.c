@@ -7,7 +7,6 @@
 #include "common/service/profiling/query_stats.h"
 #include "common/service/aggregation/spill_files.h"
 #include "mongos/reads/explain.h"
-#include "mongos/routing/routing_cache.h"
 
 static const char *name_of(const struct shard_call *c) {
   return c->target.shard != NULL ? c->target.shard : "config";

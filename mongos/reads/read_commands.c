@@ -1,8 +1,6 @@
 // The table of the reading commands; getMore and killCursors.
 #include "mongos/reads/read_commands.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/aggregation/file_md5.h"

@@ -5,14 +5,12 @@
 #include "common/bson/key.h"
 #include "common/service/requests/rejection.h"
 #include "mongos/reads/read_commands.h"
-#include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/routing/snapshot.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct read_job {
   struct request *r;

@@ -1,8 +1,6 @@
 // Views through a router. See views.h.
 #include "mongos/reads/views.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/query/pipeline/view_query.h"
 #include "common/service/aggregation/foreign_reads.h"

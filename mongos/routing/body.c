@@ -6,7 +6,6 @@
 #include "common/query/expression/expression.h"
 #include "common/query/match/match.h"
 #include "mongos/routing/placement.h"
-#include "mongos/routing/routing_cache.h"
 
 bool body_document(const struct request *r, const char *field, bson_t *out, struct error *err) {
   bson_iter_t it;

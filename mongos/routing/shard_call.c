@@ -19,7 +19,6 @@
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/transaction.h"
 #include "mongos/writes/write_error.h"
-#include "proto/reply.h"
 
 static const char *shard_name(const char *shard) {
   return shard != NULL ? shard : "config";

@@ -2,7 +2,6 @@
 #include "mongos/transactions/own_transaction.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"

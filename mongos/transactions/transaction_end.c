@@ -7,7 +7,6 @@
 //   Another router has run it.    The router queries the shard that the client's recoveryToken names. Without a token,
 //                                 it queries all shards.
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 
 struct coverage {

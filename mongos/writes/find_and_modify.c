@@ -1,6 +1,4 @@
 // findAndModify: to the one shard that can have the document, or in two phases (two_phase.h).
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/query/time_series.h"
 #include "mongos/routing/body.h"

@@ -1,8 +1,6 @@
 // Reading a client's insert, update or delete: statements stay the bytes they arrived as.
 #include "mongos/writes/write_command.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/bson/with_id.h"
 #include "mongos/routing/forward.h"

@@ -3,7 +3,6 @@
 
 #include "common/query/buckets.h"
 #include "common/service/requests/bucket_insert.h"
-#include "mongos/routing/forward.h"
 #include "mongos/writes/write_command.h"
 #include "mongos/routing/shard_call.h"
 

@@ -5,7 +5,6 @@
 // shards' records), any other one fails by the statements concerned.
 #include <string.h>
 
-#include "common/bson/doc.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/net/loop/trace.h"
 #include "mongos/routing/routing_cache.h"
@@ -15,7 +14,6 @@
 #include "mongos/writes/missing_database.h"
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
-#include "mongos/writes/write_error.h"
 #include "mongos/writes/write_execution.h"
 #include "proto/reply.h"
 

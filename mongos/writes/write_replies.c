@@ -2,7 +2,6 @@
 #include "common/bson/doc.h"
 #include "mongos/transactions/transaction.h"
 #include "mongos/writes/coverage.h"
-#include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_error.h"
 #include "mongos/writes/write_execution.h"

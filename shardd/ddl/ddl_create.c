@@ -10,8 +10,6 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/log.h"
-#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"

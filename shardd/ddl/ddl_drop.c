@@ -16,7 +16,6 @@
 
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl_retries.h"

@@ -5,7 +5,6 @@
 // unblocks any more): each runs in an operation of its own, which the attempts join.
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/sharding/catalog_client.h"

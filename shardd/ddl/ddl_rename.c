@@ -12,7 +12,6 @@
 // requests wait in between, and what a router asks of several shards under the old version is refused after it.
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/expected_uuid.h"

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/query/index/index_form.h"

@@ -4,8 +4,6 @@
 // for which its metadata is still known.
 #include "shardd/metadata/metadata_secondary.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/migration/migration_documents.h"

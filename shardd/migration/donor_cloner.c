@@ -1,8 +1,6 @@
 // Serving a moving range to its recipient: the clone, then changed documents, then session records.
 #include "shardd/migration/donor_cloner.h"
 
-#include <string.h>
-
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"

@@ -17,7 +17,6 @@
 #include "shardd/metadata/metadata.h"
 #include "shardd/peer.h"
 #include "shardd/ranges/range_deleter.h"
-#include "shardd/ranges/shard_index.h"
 
 static bool put_coordinator(struct shard *sh, struct operation *op, struct write *w, const struct coordinator_doc *d,
                             struct error *err) {

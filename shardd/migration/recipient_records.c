@@ -6,7 +6,6 @@
 
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
-#include "common/store/catalog/description.h"
 #include "common/store/session_time.h"
 #include "shardd/migration/recipient.h"
 #include "shardd/peer.h"

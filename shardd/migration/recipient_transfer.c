@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "common/base/id_set.h"
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 #include "common/node/crud/write_batch.h"

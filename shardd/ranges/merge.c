@@ -4,7 +4,6 @@
 // epoch and its key pattern, so cursors and snapshots continue. Shard key rules use this (mongos/tools/testing/unshard.c).
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/coordinated_work.h"
 #include "proto/reply.h"

@@ -2,8 +2,6 @@
 // neither the loop nor a secondary ever stands still for long), or by unlinking the file when nothing else lives in it.
 #include "shardd/ranges/range_deletion_work.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"

@@ -1,7 +1,6 @@
 // Finding and scanning the index of a shard key.
 #include "shardd/ranges/shard_index.h"
 
-#include "common/bson/doc.h"
 #include "common/net/loop/operation.h"
 #include "common/query/index/index_form.h"
 #include "shardd/migration/migration_documents.h"

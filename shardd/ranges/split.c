@@ -1,7 +1,6 @@
 // Split points and splits on a shard.
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/coordinated_work.h"

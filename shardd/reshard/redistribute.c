@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/sharding/distribution.h"

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set_status.h"
 #include "common/net/remote/unreached.h"

@@ -14,7 +14,6 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/isolation.h"
-#include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_internal.h"
 #include "common/net/remote/unreached.h"

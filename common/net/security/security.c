@@ -2,7 +2,6 @@
 #include "common/net/security/security.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 

@@ -11,7 +11,6 @@
 #include "common/bson/doc_array.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/ddl_evaluate.h"
-#include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/images.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/catalog/views.h"

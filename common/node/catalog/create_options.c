@@ -1,8 +1,6 @@
 // The options of collections. See create_options.h.
 #include "common/node/catalog/create_options.h"
 
-#include <string.h>
-
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"

@@ -1,8 +1,6 @@
 // Capped collections. See capped.h.
 #include "common/node/crud/capped.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/internal.h"

@@ -10,12 +10,10 @@
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
-#include "common/node/plans/ownership.h"
 #include "common/node/transactions/moved_documents.h"
 #include "common/query/buckets.h"
 #include "common/repl/writes/operations.h"
 #include "common/service/requests/bucket_insert.h"
-#include "common/store/mvcc/view.h"
 
 struct insert_statement {
   struct request *r;

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/trace.h"

@@ -1,8 +1,6 @@
 // See pending_versions.h.
 #include "common/node/crud/pending_versions.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/base/id_set.h"

@@ -5,7 +5,6 @@
 
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
-#include "common/node/internal.h"
 #include "common/query/update/outline.h"
 #include "common/repl/overlay/overlay.h"
 

@@ -5,7 +5,6 @@
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
-#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/time_series_catalog.h"
@@ -17,7 +16,6 @@
 #include "common/query/update/outline.h"
 #include "common/repl/writes/operations.h"
 #include "common/service/requests/rejection.h"
-#include "common/sharding/chunk_map.h"
 #include "common/sharding/shard_key.h"
 #include "common/store/catalog/description.h"
 

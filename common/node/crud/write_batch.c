@@ -4,13 +4,11 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/invariant.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/trace.h"
-#include "common/net/loop/work.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/concern_limit.h"

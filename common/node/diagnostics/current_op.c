@@ -1,8 +1,6 @@
 // currentOp and killOp.
 #include "common/node/diagnostics/current_op.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/service/profiling/current_op.h"

@@ -2,7 +2,6 @@
 #include "common/node/diagnostics/db_hash.h"
 
 #include <openssl/evp.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

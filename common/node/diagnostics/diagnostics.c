@@ -1,7 +1,4 @@
 // Small commands about this member: its parameters and commands.
-#include <string.h>
-
-#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/service/process_commands.h"

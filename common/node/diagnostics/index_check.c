@@ -10,7 +10,6 @@
 #include "common/node/diagnostics/index_check.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <zlib.h>
 
 #include "common/base/fast_hash.h"

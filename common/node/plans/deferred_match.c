@@ -1,6 +1,5 @@
 #include "common/node/plans/deferred_match.h"
 
-#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"

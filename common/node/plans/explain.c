@@ -18,7 +18,6 @@
 #include "common/node/plans/reading.h"
 #include "common/node/streams/change_stream.h"
 #include "common/query/pipeline/pipeline.h"
-#include "common/query/projection.h"
 #include "common/store/catalog/description.h"
 
 struct explaining {

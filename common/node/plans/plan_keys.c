@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/query/match/intervals.h"
 #include "common/sharding/chunk_map.h"

@@ -1,7 +1,5 @@
 #include "common/node/plans/plan_order.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/query/match/intervals.h"

@@ -9,7 +9,6 @@
 #include "common/node/committed_read.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/service/aggregation/spill_files.h"
-#include "common/node/crud/local_database.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"

@@ -9,7 +9,6 @@
 #include "common/bson/doc.h"
 #include "common/node/plans/candidate.h"
 #include "common/node/plans/plan_keys.h"
-#include "common/query/values.h"
 #include "common/store/reads/relocation.h"
 
 enum { STEP_ROWS = 16, STEP_SIFTS = 128, FIRST_SLOTS = 1024 };

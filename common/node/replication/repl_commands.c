@@ -1,6 +1,4 @@
 // replSet*: the administration of this member's replica set.
-#include "common/node/commands.h"
-
 #include <string.h>
 
 #include "common/bson/doc.h"

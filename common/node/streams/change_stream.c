@@ -2,7 +2,6 @@
 #include "common/node/streams/change_stream.h"
 
 #include "common/base/clock.h"
-#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"

@@ -1,8 +1,6 @@
 // Creates a transaction's draft collections, and locks their names at the commit. See creations.h.
 #include "common/node/transactions/creations.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"

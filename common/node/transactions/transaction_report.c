@@ -1,6 +1,4 @@
 // Reports transactions in serverStatus, in $currentOp and in the server log.
-#include <string.h>
-
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"

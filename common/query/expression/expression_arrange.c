@@ -1,5 +1,4 @@
 // $zip and $sortArray.
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/query/expression/array_select.h"

@@ -5,7 +5,6 @@
 #include "common/base/fast_hash.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/numbers/decimal.h"
-#include "common/query/numbers/number_sum.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 

@@ -1,6 +1,4 @@
 // $meta: what the query says of the document.
-#include <string.h>
-
 #include "common/query/expression/expression_families.h"
 #include "common/query/variables.h"
 

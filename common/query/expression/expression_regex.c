@@ -3,7 +3,6 @@
 
 #include "common/query/expression/expression_families.h"
 #include "common/query/regex.h"
-#include "common/query/type_names.h"
 
 enum { ARG_INPUT, ARG_REGEX, ARG_OPTIONS };
 

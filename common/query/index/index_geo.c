@@ -2,7 +2,6 @@
 //
 // The other fields of the key are as in every index, but for this: each combination of all fields' values is a key.
 #include <math.h>
-#include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"

@@ -7,7 +7,6 @@
 
 #include "common/base/buf.h"
 #include "common/query/match/intervals.h"
-#include "common/query/values.h"
 
 // The interval of a field that comes i-th in scan order.
 static const struct interval *in_scan_order(const struct field_bounds *f, size_t i) {

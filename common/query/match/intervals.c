@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/bson/compare.h"
-#include "common/query/values.h"
 
 static bson_value_t type_only(bson_type_t type) {
   return (bson_value_t){.value_type = type};

@@ -2,7 +2,6 @@
 #include "common/bson/doc_array.h"
 #include "common/query/match/match_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/path.h"

@@ -2,7 +2,6 @@
 #include "common/query/match/match_internal.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/compare.h"

@@ -2,9 +2,7 @@
 #include "common/query/numbers/decimal_internal.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 // The format (BID): sign, 14 bits of exponent with a bias, 113 bits of coefficient. When the two bits behind the sign
 // are set, the coefficient is out of range (and counts as zero), or the value is infinite or NaN.

@@ -2,7 +2,6 @@
 #include "common/query/numbers/number_sum.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "common/query/numbers/decimal.h"
 #include "common/query/values.h"

@@ -1,8 +1,6 @@
 // Reads a schema: a function for each kind of keyword, and a line in the table for each keyword.
 #include <math.h>
-#include <stdlib.h>
 
-#include "common/bson/compare.h"
 #include "common/query/schema/schema_explain.h"
 #include "common/query/schema/schema_internal.h"
 #include "common/query/type_names.h"

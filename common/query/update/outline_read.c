@@ -5,7 +5,6 @@
 #include "common/base/memory.h"
 #include "common/bson/doc_array.h"
 #include "common/query/update/outline_builder.h"
-#include "common/query/values.h"
 
 // --- as MongoDB's log has it ---
 

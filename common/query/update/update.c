@@ -1,7 +1,6 @@
 // Updates applied: to documents, and to make the document of an upsert.
 #include <string.h>
 
-#include "common/base/clock.h"
 #include "common/base/memory.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"

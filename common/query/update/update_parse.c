@@ -1,7 +1,6 @@
 // Parses updates: operators, replacements, pipelines, array filters.
 #include <string.h>
 
-#include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/pipeline/pipeline.h"

@@ -8,7 +8,6 @@
 #include "common/repl/consensus/consensus.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { VERSION = 1, HEAD_BYTES = 60, ENTRY_HEAD_BYTES = 13, MAX_ENTRIES = 65536 };
 enum { FLAG_GRANTED = 1, FLAG_PRE_VOTE = 2, FLAG_DISRUPT = 4, FLAG_CARETAKER = 8 };

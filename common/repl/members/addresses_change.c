@@ -6,7 +6,6 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/repl/consensus/addresses.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/repl_internal.h"
 

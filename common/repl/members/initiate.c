@@ -13,7 +13,6 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
-#include "common/repl/members/delay.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/members/script_data.h"
 #include "common/repl/repl_internal.h"

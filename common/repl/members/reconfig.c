@@ -9,7 +9,6 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
-#include "common/repl/members/delay.h"
 #include "common/repl/repl_internal.h"
 
 enum {

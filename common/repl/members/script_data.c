@@ -5,10 +5,8 @@
 
 #include "common/base/invariant.h"
 #include "common/base/log.h"
-#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/initial_sync.h"
-#include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/files/copy.h"
 #include "common/store/files/pairing.h"

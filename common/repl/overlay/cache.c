@@ -1,5 +1,4 @@
 // Builds the overlay from the published entries, and reads it. See overlay.h.
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/invariant.h"

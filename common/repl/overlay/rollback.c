@@ -7,7 +7,6 @@
 // `rollbacks` section of replSetGetStatus adds `count`, the number of rollbacks since the process started, and the pending
 // writes: their number, the number and size of their entries, and the time since which any have been pending.
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/log.h"
 #include "common/base/memory.h"

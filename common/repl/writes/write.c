@@ -3,7 +3,6 @@
 // The open proposal collects locks and changes until the entry is full, is waited for, or is committed. Each statement
 // asks for the list of changes once, after it has its locks: the locks taken since the last such call go with these
 // changes when the entry is full and a new one begins.
-#include "common/net/loop/operation_internal.h"
 #include "common/repl/writes/write.h"
 
 #include <string.h>

@@ -2,7 +2,6 @@
 #include "common/service/aggregation/file_md5.h"
 
 #include <openssl/evp.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/hex.h"

@@ -14,7 +14,6 @@
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/report.h"
 #include "common/service/profiling/secrets.h"
-#include "common/service/requests/guard.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
 #include "common/service/profiling/transaction_times.h"

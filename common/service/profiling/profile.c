@@ -6,7 +6,6 @@
 #include <sys/resource.h>
 
 #include "common/base/clock.h"
-#include "common/base/log.h"
 #include "common/base/log_levels.h"
 #include "common/bson/doc.h"
 #include "common/service/profiling/profiler.h"

@@ -17,7 +17,6 @@
 #include "common/net/loop/trace.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/secrets.h"
-#include "common/service/requests/guard.h"
 
 enum { MESSAGE_BYTES = 21 }; // of a reply's message, besides its document
 

@@ -2,7 +2,6 @@
 #include "common/service/requests/known_fields.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/buf.h"

@@ -6,7 +6,6 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/query/expression/expression.h"
-#include "common/service/requests/guard.h"
 #include "common/net/security/security.h"
 
 #define TIME "CLUSTER_TIME"

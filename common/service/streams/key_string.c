@@ -6,7 +6,6 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/query/values.h"
 
 enum {
   NUMBER = 0x1E, // also NaN

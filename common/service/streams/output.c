@@ -1,8 +1,6 @@
 // Events as the client asked for them. See output.h.
 #include "common/service/streams/output.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"

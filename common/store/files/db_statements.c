@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/base/log.h"
-#include "common/base/memory.h"
 #include "common/store/files/db.h"
 
 struct cached_statement {

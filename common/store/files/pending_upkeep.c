@@ -1,5 +1,4 @@
 // Writes the pending index rows (tables/pending_rows.h) of files whose bulk load has ended.
-#include "common/base/clock.h"
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/internal.h"

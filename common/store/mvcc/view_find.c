@@ -1,5 +1,4 @@
 // Finds single documents in a view.
-#include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view_internal.h"
 #include "common/store/reads/relocation.h"

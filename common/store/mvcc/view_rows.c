@@ -5,7 +5,6 @@
 #include "common/base/budget.h"
 #include "common/bson/doc.h"
 #include "common/query/index/regex_filter.h"
-#include "common/store/catalog/description.h"
 #include "common/store/mvcc/shared_versions.h"
 #include "common/store/mvcc/view_internal.h"
 

@@ -1,7 +1,5 @@
 // A scan through a view: two sorted streams, the rows of the files without those whose document has a version, and the
 // versions' rows. Its place is (key, rid), so that no wait, and no change meanwhile, loses or doubles a row.
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/query/match/bounds_checker.h"
 #include "common/store/mvcc/view_internal.h"

@@ -5,7 +5,6 @@
 #include <utlist.h>
 
 #include "common/base/map.h"
-#include "common/base/memory.h"
 #include "common/query/match/bounds_checker.h"
 #include "common/store/reads/source.h"
 

@@ -1,8 +1,6 @@
 // The streams of a scan.
 #include "common/store/reads/source.h"
 
-#include <string.h>
-
 #include "common/query/match/bounds_checker.h"
 
 // --- statements ---

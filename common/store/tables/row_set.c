@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/base/invariant.h"
-#include "common/base/memory.h"
 #include "common/bson/key_order.h"
 #include "common/store/files/slab.h"
 

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/tools/control/discovery.h"
 #include "common/tools/control/target.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/faults/faults.h"

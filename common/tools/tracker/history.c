@@ -1,7 +1,6 @@
 #include "common/tools/tracker/history.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/invariant.h"
 #include "common/base/log.h"

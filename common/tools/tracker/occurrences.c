@@ -1,7 +1,5 @@
 #include "common/tools/tracker/occurrences.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 
 struct finding describe_statement(enum finding_kind kind, const struct statement *s, const bson_t *shape) {

@@ -1,7 +1,5 @@
 #include "common/tools/tracker/regular_work.h"
 
-#include <stdlib.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/service/cursors/cursor_id.h"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/memory.h"
 #include "common/bson/doc_array.h"
 
 void retry_marks_add(struct retry_marks *marks, struct retry_mark mark) {

@@ -5,7 +5,6 @@
 #include "common/bson/doc.h"
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/actions.h"
-#include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/writer/writer.h"
 

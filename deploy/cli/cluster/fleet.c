@@ -1,8 +1,5 @@
 #include "deploy/cli/cluster/fleet.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "common/net/remote/links.h"
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/checks.h"

@@ -1,9 +1,7 @@
 // Starts and stops the processes of a fleet. See fleet.h.
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>

@@ -1,7 +1,5 @@
 #include "deploy/cli/cluster/stored_addresses.h"
 
-#include <string.h>
-
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set.h"
 #include "deploy/cli/cluster/primary_call.h"

@@ -1,6 +1,5 @@
 // Evaluates the proposals of a collection: it places the data, routes the inserts and the queries, and computes a cost.
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"

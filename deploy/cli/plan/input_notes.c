@@ -1,7 +1,5 @@
 #include "deploy/cli/plan/input_notes.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "deploy/cli/plan/warnings.h"
 #include "deploy/cli/plan/wording.h"

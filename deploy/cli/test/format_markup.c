@@ -4,7 +4,6 @@
 #include "deploy/cli/markup.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/reading.h"
-#include "deploy/cli/text.h"
 
 enum { URGENT_ISSUES = 8, SHOWN_SITES = 5 };
 

@@ -1,7 +1,6 @@
 #include "deploy/cli/test/hooks.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -1,6 +1,4 @@
 // Puts into words the limits of a run: untested features, and operations that lack a line, are spared or belong to tests.
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/statements.h"

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/bson/doc.h"
 #include "common/sharding/shard_key.h"
 #include "common/workload/key_traits.h"
 

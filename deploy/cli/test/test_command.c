@@ -7,7 +7,6 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/net/security/security.h"
 #include "common/workload/error_journal.h"
 #include "common/workload/outage_files.h"
 #include "common/workload/statements.h"
@@ -16,7 +15,6 @@
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/baseline_search.h"
 #include "deploy/cli/test/environment.h"
-#include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/commands.h"

@@ -1,6 +1,4 @@
 // The settings: storing them on the config servers, and putting them into force on every router.
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/routing/shard_call.h"

@@ -3,7 +3,6 @@
 //
 // The write that adds the deciding document waits for the spreading. A sequential test therefore never meets the
 // migrations or their orphans, and it sees the same placement in every run.
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/log.h"

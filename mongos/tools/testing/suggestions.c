@@ -20,7 +20,6 @@
 // No harm   It does not raise the number of broadcast shapes, where a write counts twice, and no updateMany would fail.
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"

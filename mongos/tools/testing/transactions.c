@@ -1,6 +1,5 @@
 // What this folder remembers about an open transaction: the key values that it has written, and the collections that a
 // rule must shard or spread after its commit.
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"

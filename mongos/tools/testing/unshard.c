@@ -9,7 +9,6 @@
 #include "common/bson/doc.h"
 #include "mongos/tools/chaos/orphans.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/routing/shard_call.h"
 #include "mongos/tools/testing/internal.h"
 
 enum { COPY_TRIES = 10, MAX_STEPS = 200, FAILURES_PER_HOME = 20, RETRY_MS = 25, MERGE_TIMEOUT_MS = 60000 };

@@ -1,8 +1,6 @@
 // Joining by equal fields, a batch at a time. See lookup_join.h.
 #include "common/query/pipeline/stages/lookup_join.h"
 
-#include <stdlib.h>
-
 #include "common/base/map.h"
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"

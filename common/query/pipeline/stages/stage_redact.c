@@ -1,6 +1,4 @@
 // $redact: an expression says of a document, and of those within it, whether it is kept, left out or looked into.
-#include <string.h>
-
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/elements.h"

@@ -4,7 +4,6 @@
 #include "common/bson/doc.h"
 #include "deploy/cli/plan/input/dump.h"
 #include "deploy/cli/plan/input/json_dialect.h"
-#include "deploy/cli/plan/input/json_records.h"
 
 static bool has_option(const struct dump_collection *c, const char *name) {
   bson_t options;

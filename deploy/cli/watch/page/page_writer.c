@@ -1,7 +1,5 @@
 #include "deploy/cli/watch/page/page_writer.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/live_view/insert_report.h"

@@ -7,7 +7,6 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
-#include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/writer/internal.h"
 
 enum { ROUND_PAUSE_MS = 500 };
