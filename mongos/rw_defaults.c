@@ -10,8 +10,7 @@
 #include "mongos/routing/forward.h"
 
 static bson_t *find_command(struct arena *a) {
-  bson_t *body = arena_bson(a);
-  bson_append_utf8(body, "find", -1, "settings", -1);
+  bson_t *body = doc_of_str(a, "find", "settings");
   BCON_APPEND(body, "filter", "{", "_id", BCON_UTF8("ReadWriteConcernDefaults"), "}");
   bson_append_int32(body, "limit", -1, 1);
   bson_append_bool(body, "singleBatch", -1, true);

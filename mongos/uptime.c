@@ -93,10 +93,9 @@ void uptime_start(struct router *rt) {
 // --- --addShards ---
 
 static bool add_shard(struct operation *op, struct router *rt, const char *connection_string, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
-  bson_append_utf8(body, "_configsvrAddShard", -1, connection_string, -1);
-  bson_append_bool(body, "unlessRemoved", -1, true);
+  bson_t *body =
+      ARENA_BCON(op->arena, "_configsvrAddShard", BCON_UTF8(connection_string), "unlessRemoved", BCON_BOOL(true));
   append_majority(body);
   if (!config_call(op, rt, "admin", body, true, &reply, err)) {
     if (err->code != ERR_ShardNotFound) return false;

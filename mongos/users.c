@@ -114,9 +114,9 @@ static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct 
   static const char *const collections[] = {"system.users", "system.roles"};
   *any = false;
   for (size_t i = 0; i < 2 && !*any; i++) {
-    bson_t *body = arena_bson(op->arena);
     const bson_t *reply;
-    BCON_APPEND(body, "count", BCON_UTF8(collections[i]), "readConcern", "{", "level", "majority", "}");
+    bson_t *body =
+        ARENA_BCON(op->arena, "count", BCON_UTF8(collections[i]), "readConcern", "{", "level", "majority", "}");
     if (!config_call(op, daemon, "admin", body, true, &reply, err)) return false;
     *any = doc_i64(reply, "n", 1) != 0;
   }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 
@@ -36,12 +37,8 @@ bool reply_errmsg_only(bson_t *reply, const char *text) {
 }
 
 static bool is_gossip(const char *name) {
-  static const char *const names[] = {"ok",           "errmsg",        "code",        "codeName",
-                                      "$clusterTime", "operationTime", "$configTime", "$topologyTime"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (!strcmp(name, names[i])) return true;
-  }
-  return false;
+  return STRING_IS_ONE_OF(name, "ok", "errmsg", "code", "codeName", "$clusterTime", "operationTime", "$configTime",
+                          "$topologyTime");
 }
 
 // What an error says besides its code and text; NULL when nothing.

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
@@ -21,23 +22,11 @@ static bool add_shard(struct request *r, bson_t *reply, struct error *err) {
 
 // --- versions ---
 
-static void append_range_pair(bson_t *chunks, uint32_t i, const bson_t *min, const bson_t *max) {
-  char text[16];
-  const char *name;
-  bson_t pair;
-  bson_uint32_to_string(i, &name, text, sizeof text);
-  BSON_APPEND_ARRAY_BEGIN(chunks, name, &pair);
-  BSON_APPEND_DOCUMENT(&pair, "0", min);
-  BSON_APPEND_DOCUMENT(&pair, "1", max);
-  bson_append_array_end(chunks, &pair);
-}
-
 struct own_chunks {
   struct arena *a;
   const struct chunk_map *map;
   const char *shard;
-  bson_t *out;
-  uint32_t n;
+  struct bson_array *out;
 };
 
 static bool append_own_chunk(void *ctx, const struct chunk *c) {
@@ -45,12 +34,11 @@ static bool append_own_chunk(void *ctx, const struct chunk *c) {
   const bson_t *min, *max;
   if (strcmp(c->shard, x->shard) != 0) return true;
   chunk_docs(x->map, x->a, c, &min, &max);
-  append_range_pair(x->out, x->n++, min, max);
+  BCON_APPEND(x->out->bson, bson_array_next_key(x->out), "[", BCON_DOCUMENT(min), BCON_DOCUMENT(max), "]");
   return true;
 }
 
 static void append_metadata(struct operation *op, const struct shard *sh, const struct ns_metadata *n, bson_t *reply) {
-  bson_t chunks;
   bson_t *out = DOC_BEGIN(reply, "metadata");
   const struct routing *r = n ? n->routing : NULL;
   if (r && r->tracked) {
@@ -62,10 +50,10 @@ static void append_metadata(struct operation *op, const struct shard *sh, const 
     BSON_APPEND_OID(out, "shardVersionEpoch", &n->version.epoch);
     doc_append_ts(out, "shardVersionTimestamp", n->version.timestamp);
     BSON_APPEND_DOCUMENT(out, "keyPattern", r->collection.key);
-    BSON_APPEND_ARRAY_BEGIN(out, "chunks", &chunks);
+    struct bson_array chunks = BSON_ARRAY_BEGIN(out, "chunks");
     struct own_chunks x = {.a = op->arena, .map = r->chunks, .shard = sh->name, .out = &chunks};
     chunk_map_all(r->chunks, append_own_chunk, &x);
-    bson_append_array_end(out, &chunks);
+    bson_array_end(out, &chunks);
   }
   bson_append_document_end(reply, out);
 }

@@ -118,10 +118,8 @@ static const char *own_hosts(struct operation *op, const struct shard *sh) {
 static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, struct error *err) {
   const char *now = own_hosts(op, sh);
   if (*told && !strcmp(*told, now)) return true;
-  bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
-  BSON_APPEND_UTF8(body, "_configsvrSetShardHosts", sh->name);
-  BSON_APPEND_UTF8(body, "host", now);
+  bson_t *body = ARENA_BCON(op->arena, "_configsvrSetShardHosts", BCON_UTF8(sh->name), "host", BCON_UTF8(now));
   if (!config_call(op, sh, body, &reply, err)) {
     if (err->code != ERR_IllegalOperation) return false;
     // The request is not repeated, because it would succeed as soon as the original has no primary.

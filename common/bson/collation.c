@@ -373,8 +373,7 @@ static bson_value_t sort_key_of(struct arena *a, const struct collation *c, cons
 // each level.
 static void append_collated(struct arena *a, const struct collation *c, const bson_value_t *v, bson_t *to) {
   bson_t child;
-  const bson_t *doc = VALUE_DOC(v);
-  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
       bson_append_document_begin(to, bson_iter_key(&it), -1, &child);
       append_collated(a, c, bson_iter_value(&it), &child);

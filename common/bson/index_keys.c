@@ -129,10 +129,8 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
   }
   const uint8_t *array_data = expanded->value.value.v_doc.data;
   const bson_t *array = DOC_VIEW(array_data, expanded->value.value.v_doc.data_len);
-  bson_iter_t it;
   bool any = false;
-  if (!bson_iter_init(&it, array)) return true;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     struct field element[KEY_MAX_FIELDS];
     memcpy(element, fields, x->n_fields * sizeof *element);
     for (size_t i = 0; i < x->n_fields; i++) {
@@ -219,9 +217,7 @@ bool index_keys_add_fields(struct arena *a, const struct collation *c, const bso
   if (plain_key(a, c, pattern, doc, out)) return true;
   struct extraction x = {.arena = a, .collation = c, .out = out};
   struct field fields[KEY_MAX_FIELDS];
-  bson_iter_t it;
-  if (!bson_iter_init(&it, pattern)) return error_set(err, ERR_CannotCreateIndex, "the key pattern is not a document");
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     if (x.n_fields == KEY_MAX_FIELDS)
       return error_set(err, ERR_CannotCreateIndex, "an index has at most %d fields", KEY_MAX_FIELDS);
     struct field *f = &fields[x.n_fields++];

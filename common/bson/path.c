@@ -137,9 +137,7 @@ static bool refuse_array(struct error *err) {
 bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern, bool missing_null, bson_t **out,
                       struct error *err) {
   bson_t *key = arena_bson(a);
-  bson_iter_t it;
-  if (!bson_iter_init(&it, pattern)) return error_set(err, ERR_BadValue, "the key pattern is not a document");
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     bson_value_t v;
     bool array;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/map.h"
+#include "common/base/arena_map.h"
 #include "common/bson/path.h"
 #include "common/bson/path.h"
 #include "common/query/path_value.h"
@@ -40,17 +40,12 @@ struct projection_node *projection_child(const struct projection_node *n, const 
   return NULL;
 }
 
-static void free_places(void *map) {
-  map_free(map, NULL);
-}
-
 // Of many children each is found by a map: a projection may have 100,000 fields.
 static void remember_place(struct arena *a, struct projection_node *n, size_t i) {
   enum { MANY = 16 };
   if (i + 1 < MANY) return;
   if (!n->places) {
-    n->places = map_new();
-    arena_on_free(a, free_places, n->places);
+    n->places = map_in_arena(a);
     for (size_t k = 0; k < i; k++) {
       map_puts(n->places, n->children[k]->name, (void *)(uintptr_t)(k + 1)); // NOLINT(performance-no-int-to-ptr)
     }
@@ -340,9 +335,7 @@ static bool mark_adds(struct projection_node *n) {
 }
 
 static bool parse_fields(struct parser *p, struct error *err) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, p->out->spec)) return error_set(err, ERR_InvalidBSON, "a projection is not a document");
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(p->out->spec); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     if (!add_field(p, p->out->root, path, path, bson_iter_value(&it))) return false;
   }
@@ -439,8 +432,7 @@ bool projection_evaluates(const struct projection *p) {
 
 bool projection_covered_by(const struct projection *p, const bson_t *pattern) {
   if (p->mode != PROJECT_INCLUDE || !p->simple) return false;
-  bson_iter_t it;
-  if (!bson_iter_init(&it, p->spec)) return false;
+  bson_iter_t it = doc_iter(p->spec);
   bool id_said = false;
   while (bson_iter_next(&it)) {
     if (!is_boolean_like(bson_iter_value(&it))) return false; // nested fields

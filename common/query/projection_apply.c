@@ -4,6 +4,7 @@
 // of the specification. Below an array a nested projection applies to each element that is a document.
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/elements.h"
 #include "common/bson/field_subset.h"
@@ -66,18 +67,14 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
 // --- arrays cut down ---
 
 static bson_value_t elements_from(struct application *x, const bson_value_t *array, int64_t first, int64_t count) {
-  bson_t *out = arena_bson(x->scratch);
+  struct bson_array kept = {.bson = arena_bson(x->scratch)};
   int64_t i = 0;
-  uint32_t kept = 0;
   for (bson_iter_t it = value_elements(array); bson_iter_next(&it); i++) {
     if (i < first) continue;
     if (i - first >= count) break;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(kept++, &key, text, sizeof text);
-    doc_append_value(out, key, bson_iter_value(&it));
+    bson_array_add_value(&kept, *bson_iter_value(&it));
   }
-  return value_array(out);
+  return value_array(kept.bson);
 }
 
 static bson_value_t apply_slice(struct application *x, const struct projection_node *n, const bson_value_t *v) {

@@ -1,4 +1,5 @@
 // Sort patterns and the sort keys of documents.
+#include "common/bson/doc_array.h"
 #include "common/bson/elements.h"
 #include "common/query/sort_internal.h"
 
@@ -45,8 +46,7 @@ struct sort *sort_parse(struct arena *a, const bson_t *spec, struct error *err) 
   if (n > SORT_MAX_FIELDS)
     return error_null(err, 13103, "too many keys in sort pattern: at most %d are allowed", SORT_MAX_FIELDS);
   s->fields = arena_alloc(a, n * sizeof *s->fields);
-  bson_iter_t it;
-  if (!bson_iter_init(&it, s->pattern)) return s;
+  bson_iter_t it = doc_iter(s->pattern);
   for (; bson_iter_next(&it); s->n++) {
     struct sort_field *f = &s->fields[s->n];
     f->path = bson_iter_key(&it);
@@ -316,17 +316,12 @@ void sort_element_key_append(const struct sort *s, const bson_value_t *element, 
 void sort_key_values(const struct sort *s, const bson_t *doc, bson_t *array) {
   bson_value_t key[SORT_MAX_FIELDS];
   sort_key_of(s, doc, key);
-  for (size_t i = 0; i < s->n; i++) {
-    char text[16];
-    const char *name;
-    bson_uint32_to_string((uint32_t)i, &name, text, sizeof text);
-    doc_append_value(array, name, &key[i]);
-  }
+  struct bson_array values = {.bson = array};
+  for (size_t i = 0; i < s->n; i++) bson_array_add_value(&values, key[i]);
 }
 
 void sort_key_append_values(const struct sort *s, const bson_t *array, struct buf *to) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, array)) return;
+  bson_iter_t it = doc_iter(array);
   for (size_t i = 0; i < s->n && bson_iter_next(&it); i++) {
     key_append_by(s->collation, to, bson_iter_value(&it), s->fields[i].descending);
   }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/fast_hash.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/query/type_names.h"
 
@@ -222,8 +223,7 @@ static bool lists_only_meta(const struct time_series *t, const bson_iter_t *keyw
 static bool schema_tests_only_meta(const struct time_series *t, const bson_iter_t *schema) {
   for (bson_iter_t it = iter_children(schema); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    if (!strcmp(name, "type") || !strcmp(name, "bsonType") || !strcmp(name, "title") || !strcmp(name, "description"))
-      continue;
+    if (STRING_IS_ONE_OF(name, "type", "bsonType", "title", "description")) continue;
     bool lists_fields = !strcmp(name, "required") || !strcmp(name, "properties");
     if (!lists_fields || !lists_only_meta(t, &it)) return false;
   }
@@ -235,9 +235,8 @@ static bool filters_only_meta(const struct time_series *t, const bson_t *filter)
     const char *name = bson_iter_key(&it);
     if (time_series_is_meta(t, name) || !strcmp(name, "$comment")) continue;
     if (!strcmp(name, "$jsonSchema") && schema_tests_only_meta(t, &it)) continue;
-    if (strcmp(name, "$and") != 0 && strcmp(name, "$or") != 0 && strcmp(name, "$nor") != 0) return false;
-    const bson_t *list = ITER_DOC(&it);
-    for (bson_iter_t element = doc_iter(list); bson_iter_next(&element);) {
+    if (!STRING_IS_ONE_OF(name, "$and", "$or", "$nor")) return false;
+    for (bson_iter_t element = iter_children(&it); bson_iter_next(&element);) {
       const bson_t *clause = ITER_DOC(&element);
       if (!filters_only_meta(t, clause)) return false;
     }
@@ -248,8 +247,7 @@ static bool filters_only_meta(const struct time_series *t, const bson_t *filter)
 static bool changes_only_meta(const struct time_series *t, const bson_t *change) {
   for (bson_iter_t it = doc_iter(change); bson_iter_next(&it);) {
     bool renames = !strcmp(bson_iter_key(&it), "$rename");
-    const bson_t *fields = ITER_DOC(&it);
-    for (bson_iter_t field = doc_iter(fields); bson_iter_next(&field);) {
+    for (bson_iter_t field = iter_children(&it); bson_iter_next(&field);) {
       if (!time_series_is_meta(t, bson_iter_key(&field))) return false;
       if (renames && BSON_ITER_HOLDS_UTF8(&field) && !time_series_is_meta(t, bson_iter_utf8(&field, NULL)))
         return false;

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/overlay/overlay.h"
@@ -61,18 +62,14 @@ static enum host_list list_of(const struct config_member *m) {
 static void append_hosts(const struct repl *r, const char *name, enum host_list which, bson_t *reply) {
   struct config_walk walk = {0};
   struct config_member m;
-  bson_t list;
-  uint32_t n = 0;
-  char buffer[16];
-  const char *key;
-  bson_init(&list);
+  bson_t hosts = BSON_INITIALIZER;
+  struct bson_array list = {.bson = &hosts};
   while (config_next_member(r->config, &walk, &m)) {
     if (list_of(&m) != which) continue;
-    bson_uint32_to_string(n++, &key, buffer, sizeof buffer);
-    BSON_APPEND_UTF8(&list, key, m.host);
+    bson_array_add_str(&list, m.host);
   }
-  if (n || which == HOSTS) BSON_APPEND_ARRAY(reply, name, &list);
-  bson_destroy(&list);
+  if (list.n || which == HOSTS) BSON_APPEND_ARRAY(reply, name, &hosts);
+  bson_destroy(&hosts);
 }
 
 static void append_arbiters(const struct repl *r, bson_t *reply) {
@@ -272,14 +269,10 @@ static uint64_t id_of(const struct repl *r, const char *host) {
 static void append_members(const struct repl *r, bson_t *reply) {
   struct config_walk walk = {0};
   struct config_member m;
-  bson_t list;
-  char buffer[16];
-  const char *key;
-  BSON_APPEND_ARRAY_BEGIN(reply, "members", &list);
-  for (uint32_t n = 0; config_next_member(r->config, &walk, &m); n++) {
+  struct bson_array list = BSON_ARRAY_BEGIN(reply, "members");
+  while (config_next_member(r->config, &walk, &m)) {
     bool self = !strcmp(m.host, r->self);
-    bson_uint32_to_string(n, &key, buffer, sizeof buffer);
-    bson_t *doc = DOC_BEGIN(&list, key);
+    bson_t *doc = BSON_ARRAY_BEGIN_DOC(&list);
     BSON_APPEND_INT32(doc, "_id", m.id);
     BSON_APPEND_UTF8(doc, "name", m.host);
     if (self)
@@ -295,9 +288,9 @@ static void append_members(const struct repl *r, bson_t *reply) {
       BSON_APPEND_BOOL(doc, "self", true);
       BSON_APPEND_UTF8(doc, "lastHeartbeatMessage", "");
     }
-    bson_append_document_end(&list, doc);
+    bson_array_end_doc(&list, doc);
   }
-  bson_append_array_end(reply, &list);
+  bson_array_end(reply, &list);
 }
 
 static void append_won_election(const struct repl *r, bson_t *reply) {

@@ -15,6 +15,7 @@
 #include "common/base/log_recent.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/server/connection.h"
 #include "common/service/daemon.h"
@@ -183,15 +184,12 @@ void command_line_append(const struct options *o, const char *role, bson_t *repl
   FILE *f = fopen("/proc/self/cmdline", "re");
   char *word = NULL;
   size_t cap = 0;
-  bson_t argv;
-  BSON_APPEND_ARRAY_BEGIN(reply, "argv", &argv);
-  for (uint32_t n = 0; f && getdelim(&word, &cap, 0, f) > 0; n++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string(n, &key, text, sizeof text);
-    if (bson_utf8_validate(word, strlen(word), false)) bson_append_utf8(&argv, key, (int)len, word, -1);
+  struct bson_array argv = BSON_ARRAY_BEGIN(reply, "argv");
+  while (f && getdelim(&word, &cap, 0, f) > 0) {
+    const char *key = bson_array_next_key(&argv);
+    if (bson_utf8_validate(word, strlen(word), false)) bson_append_utf8(argv.bson, key, -1, word, -1);
   }
-  bson_append_array_end(reply, &argv);
+  bson_array_end(reply, &argv);
   bson_t *parsed = DOC_BEGIN(reply, "parsed");
   options_describe(o, parsed);
   if (role && !doc_has(parsed, "sharding")) BCON_APPEND(parsed, "sharding", "{", "clusterRole", role, "}");

@@ -47,8 +47,7 @@ const bson_t *changelog_row(struct arena *a, const char *server, const char *sha
 
 void catalog_log_rows(struct operation *op, struct replica_set *config, const char *collection,
                       const bson_t *const *rows, size_t n) {
-  bson_t *insert = arena_bson(op->arena);
-  bson_append_utf8(insert, "insert", -1, collection, -1);
+  bson_t *insert = doc_of_str(op->arena, "insert", collection);
   struct bson_array docs = BSON_ARRAY_BEGIN(insert, "documents");
   for (size_t i = 0; i < n; i++) {
     bson_array_add(&docs, rows[i]);

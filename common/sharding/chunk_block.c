@@ -6,15 +6,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
-
-uint64_t key_prefix8(struct key k) {
-  uint64_t p = 0;
-  if (k.len >= sizeof p)
-    memcpy(&p, k.data, sizeof p);
-  else if (k.len)
-    memcpy(&p, k.data, k.len); // zeros behind it
-  return be64toh(p);
-}
+#include "common/bson/key_order.h"
 
 // What the items have of each shard; returns of how many. Each may be on another one: they are found by a hash table.
 static size_t summarize(const struct block_item *items, size_t n, struct block_shard *shards) {
@@ -74,7 +66,7 @@ struct block *block_make(const struct block_item *items, size_t n) {
     memcpy(b->values + value_end, it->values, it->values_len);
     b->key_ends[i] = key_end += (uint32_t)it->max.len;
     b->value_ends[i] = value_end += it->values_len;
-    b->prefixes[i] = key_prefix8(it->max);
+    b->prefixes[i] = key_prefix(it->max);
     b->majors[i] = it->major;
     b->minors[i] = it->minor;
     b->shard_of[i] = it->shard;

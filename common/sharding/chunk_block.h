@@ -48,7 +48,6 @@ struct block *block_ref(struct block *b);
 void block_unref(struct block *b);
 struct key block_max(const struct block *b, size_t i);
 struct block_item block_item_at(const struct block *b, size_t i); // a view
-uint64_t key_prefix8(struct key k);
 // The first chunk whose upper bound is > key (after true) or >= key (after false); b->n when there is none.
 size_t block_search(const struct block *b, struct key key, uint64_t prefix, bool after);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/key_order.h"
 #include "common/sharding/chunk_map_internal.h"
 
 struct place { // a chunk's position
@@ -98,7 +99,7 @@ size_t chunk_map_memory(const struct chunk_map *m) {
 // The first chunk whose upper bound is > key (after) or >= key (not after). The all-MaxKey point lies in the last
 // chunk.
 static struct place locate(const struct chunk_map *m, struct key key, bool after) {
-  uint64_t prefix = key_prefix8(key);
+  uint64_t prefix = key_prefix(key);
   size_t low = 0, high = m->n_blocks;
   while (low < high) {
     size_t mid = low + (high - low) / 2;

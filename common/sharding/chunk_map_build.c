@@ -8,6 +8,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/key_order.h"
 #include "common/sharding/chunk_map_internal.h"
 
 enum {
@@ -49,7 +50,7 @@ static int by_min(const void *a, const void *b) {
 
 static struct sortable *sorted(const struct chunk *chunks, size_t n) {
   struct sortable *s = allocate(n, sizeof *s);
-  for (size_t i = 0; i < n; i++) s[i] = (struct sortable){key_prefix8(chunks[i].min), &chunks[i]};
+  for (size_t i = 0; i < n; i++) s[i] = (struct sortable){key_prefix(chunks[i].min), &chunks[i]};
   qsort(s, n, sizeof *s, by_min);
   return s;
 }
@@ -138,7 +139,7 @@ static void add_block(struct builder *b, struct block *block, uint64_t prefix) {
 }
 
 static void make_block(struct builder *b, const struct block_item *items, size_t n) {
-  add_block(b, count_in(b->m, block_make(items, n)), key_prefix8(items[n - 1].max));
+  add_block(b, count_in(b->m, block_make(items, n)), key_prefix(items[n - 1].max));
 }
 
 // Cuts what is pending into the fewest blocks, of even size.
@@ -264,7 +265,7 @@ static bool is_consistent(const struct chunk_map *m) {
       s->count++;
       if (newer(it.major, it.minor, s->major, s->minor)) s->major = it.major, s->minor = it.minor;
     }
-    ok &= m->prefixes[i] == key_prefix8(at);
+    ok &= m->prefixes[i] == key_prefix(at);
   }
   for (size_t i = 0; i < m->n_shards; i++) {
     const struct map_shard *s = &m->shards[i];

@@ -229,9 +229,7 @@ struct shard_point bound_point(struct arena *a, const bson_t *bound) {
 }
 
 bool bound_is_all(const bson_t *bound, bson_type_t type) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, bound)) return false;
-  while (bson_iter_next(&it))
+  for (bson_iter_t it = doc_iter(bound); bson_iter_next(&it);)
     if (bson_iter_type(&it) != type) return false;
   return true;
 }

@@ -2,8 +2,8 @@
 #include "common/sharding/targeting.h"
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/query/match/bounds.h"
 #include "common/query/match/implied.h"
 
@@ -19,10 +19,6 @@ static bool target_one(struct arena *a, const struct chunk_map *m, const bson_t 
   chunk_map_find(m, bound_point(a, key), &c);
   *out = (struct targets){.shards = arena_memdup(a, &c.shard, sizeof c.shard), .n = 1, .exact_key = exact};
   return true;
-}
-
-static int by_name(const void *a, const void *b) {
-  return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
 static const bson_value_t min_key = {.value_type = BSON_TYPE_MINKEY}, max_key = {.value_type = BSON_TYPE_MAXKEY};
@@ -107,7 +103,7 @@ bool target_filter(struct arena *a, const struct chunk_map *m, const struct matc
   if (!target_bounds(&t, m, &bounds, simple_collation, match_budget(filter), err)) return false;
   // A contradiction: some shard must answer "nothing".
   if (t.owners.n == 0) return target_one(a, m, shard_key_global_min(key, a), false, out);
-  qsort(t.owners.names, t.owners.n, sizeof *t.owners.names, by_name);
+  qsort(t.owners.names, t.owners.n, sizeof *t.owners.names, string_list_compare);
   *out = (struct targets){.shards = t.owners.names, .n = t.owners.n};
   return true;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/workload/names.h"
 #include "common/workload/shape.h"
@@ -42,10 +43,6 @@ static void add_written_collections(struct fields *f, const bson_t *shape) {
   }
 }
 
-static int by_text(const void *left, const void *right) {
-  return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 // A search form adds conditions of many kinds to one query, so only the equalities identify it. A query without any is
 // identified by all of its fields, and a transaction by its collections.
 static void add_identifying_fields(struct arena *a, const struct finding_subject *subject, struct buf *out) {
@@ -55,7 +52,7 @@ static void add_identifying_fields(struct arena *a, const struct finding_subject
   if (!f.n) shape_each_identifying_path(shape, add_field, &f);
   buf_printf(out, f.n ? " =" : " ~");
   if (!f.n) add_all_fields(&f, shape);
-  if (f.n) qsort(f.paths, f.n, sizeof *f.paths, by_text);
+  if (f.n) qsort(f.paths, f.n, sizeof *f.paths, string_list_compare);
   for (size_t i = 0; i < f.n; i++) {
     if (!i || strcmp(f.paths[i], f.paths[i - 1]) != 0) buf_printf(out, "%s%s", i ? "," : "", f.paths[i]);
   }

@@ -1,6 +1,7 @@
 // Classifying a shape by a shard key, and listing the paths that it restricts.
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/path.h"
@@ -28,7 +29,7 @@ static const char *text_of(const bson_iter_t *it) {
 }
 
 static bool is_comparison(const char *name) {
-  return !strcmp(name, "$gt") || !strcmp(name, "$gte") || !strcmp(name, "$lt") || !strcmp(name, "$lte");
+  return STRING_IS_ONE_OF(name, "$gt", "$gte", "$lt", "$lte");
 }
 
 static enum bound operator_bound(const bson_iter_t *it) {
@@ -126,9 +127,8 @@ static bool matches_nothing(const bson_iter_t *it) {
 
 static void add_field(struct example *x, const bson_iter_t *it, unsigned position, bson_t *out) {
   const char *path = bson_iter_key(it);
-  const bson_t *operators = ITER_DOC(it);
   add_condition(x, path, placeholder_bound(text_of(it)), position, out);
-  for (bson_iter_t each = doc_iter(operators); bson_iter_next(&each);) {
+  for (bson_iter_t each = iter_children(it); bson_iter_next(&each);) {
     add_condition(x, path, operator_bound(&each), position, out);
     if (!doc_has(x->key->pattern, path) || !only_tests_existence(&each) || x->conditions++ >= MOST_CONDITIONS) continue;
     bson_t *copy = DOC_BEGIN(out, path);
@@ -306,8 +306,7 @@ bool filter_equality(const bson_t *filter, const char *path, bson_value_t *out) 
   for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "$and") == 0) {
-      const bson_t *branches = ITER_DOC(&it);
-      for (bson_iter_t each = doc_iter(branches); bson_iter_next(&each);) {
+      for (bson_iter_t each = iter_children(&it); bson_iter_next(&each);) {
         const bson_t *doc = ITER_DOC(&each);
         if (filter_equality(doc, path, out)) return true;
       }

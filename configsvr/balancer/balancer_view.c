@@ -23,8 +23,8 @@ static bool read_parameters(struct operation *op, struct balancer_term *term, st
                             struct error *err) {
   static const char *const names[] = {"balancerMigrationsThrottlingMs", "balancerRoundIntervalMs",
                                       "balancerClassicPolicy", "autoMergerIntervalSecs"};
-  bson_t *get = arena_bson(op->arena);
   const bson_t *reply;
+  bson_t *get = arena_bson(op->arena);
   bson_append_int32(get, "getParameter", -1, 1);
   for (size_t i = 0; i < 4; i++) bson_append_int32(get, names[i], -1, 1);
   if (!view_config_call(op, term, "admin", get, &reply, err)) return false;

@@ -1,8 +1,7 @@
 // Reading the catalog's documents on the config server itself.
 #include "configsvr/catalog/catalog_read.h"
 
-#include <string.h>
-
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 
 bool catalog_read_doc(struct config_server *cs, struct arena *a, const char *ns, const char *id, const bson_t **doc) {
@@ -79,19 +78,12 @@ bool catalog_read_settings(struct config_server *cs, struct arena *a, struct bal
   return settings_read(docs, n, out, err);
 }
 
-static bool is_in(const char *const *names, const char *name) {
-  for (; names && *names; names++) {
-    if (strcmp(*names, name) == 0) return true;
-  }
-  return false;
-}
-
 const bson_t *doc_with(struct arena *a, const bson_t *doc, const bson_t *set, const char *const *unset) {
   bson_t *out = arena_bson(a);
   bson_iter_t with;
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    if (is_in(unset, name)) continue;
+    if (string_in_list(name, unset)) continue;
     doc_append_iter(out, name, set && bson_iter_init_find(&with, set, name) ? &with : &it);
   }
   if (!set) return out;

@@ -28,10 +28,7 @@ static const char *const by_shard[] = {"uuid", "shard", "min", NULL};
 static const char *const by_version[] = {"uuid", "lastmod", NULL};
 
 static void append_uuid(struct buf *b, const uint8_t uuid[16]) {
-  bson_value_t v = {.value_type = BSON_TYPE_BINARY};
-  v.value.v_binary.data = (uint8_t *)uuid;
-  v.value.v_binary.data_len = 16;
-  v.value.v_binary.subtype = BSON_SUBTYPE_UUID;
+  bson_value_t v = value_uuid(uuid);
   key_append(b, &v, false);
 }
 

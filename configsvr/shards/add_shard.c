@@ -129,8 +129,7 @@ static bool find_databases(struct operation *op, struct config_server *cs, struc
 static bool give_identity(struct operation *op, struct config_server *cs, const struct add *x, struct error *err) {
   bson_oid_t cluster;
   if (!setup_cluster_id(cs, &cluster)) return error_set(err, ERR_NotYetInitialized, "The cluster has no id yet");
-  bson_t *body = arena_bson(op->arena);
-  bson_append_int32(body, "_addShard", -1, 1);
+  bson_t *body = doc_of_int32(op->arena, "_addShard", 1);
   BCON_APPEND(body, "shardIdentity", "{", "shardName", BCON_UTF8(x->id), "clusterId", BCON_OID(&cluster),
               "configsvrConnectionString", BCON_UTF8(config_connection_string(op->arena, cs)), "}");
   append_majority(body);

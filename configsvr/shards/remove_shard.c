@@ -4,6 +4,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/catalog/zone_lists.h"
@@ -22,8 +23,7 @@ struct removal {
   int64_t chunks, jumbo;
   const char **databases, **collections; // unsharded ones that moveCollection put there: nobody else moves them away
   size_t n_databases, n_collections;
-  bson_t *to_move; // the array collectionsToMove: `collections`, and the untracked collections of `databases`
-  uint32_t n_to_move;
+  struct bson_array to_move; // collectionsToMove: `collections`, and the untracked collections of `databases`
 };
 
 static bool check_others(struct commit *c, const struct removal *x, const struct shard_type *all, size_t n,
@@ -163,16 +163,13 @@ static bool ask_for_undecided(struct request *r, struct removal *x, struct error
 
 static void add_to_move(void *ctx, const char *ns) {
   struct removal *x = ctx;
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(x->n_to_move++, &key, text, sizeof text);
-  BSON_APPEND_UTF8(x->to_move, key, ns);
+  bson_array_add_str(&x->to_move, ns);
 }
 
 // An unreachable shard does not fail the command, because movePrimary also moves the untracked collections.
 static void list_collections_to_move(struct request *r, struct removal *x) {
   struct error why;
-  x->to_move = arena_bson(r->op->arena);
+  x->to_move.bson = arena_bson(r->op->arena);
   for (size_t i = 0; i < x->n_collections; i++) add_to_move(x, x->collections[i]);
   for (size_t i = 0; i < x->n_databases; i++) {
     if (untracked_collections_each(r->op, config_of(r), x->shard, x->databases[i], add_to_move, x, &why)) continue;
@@ -194,7 +191,7 @@ static void append_to_move(bson_t *reply, struct arena *a, const struct removal 
                    "you need to call moveCollection for collectionsToMove and afterwards movePrimary for the "
                    "dbsToMove");
   append_names(reply, a, "dbsToMove", x->databases, x->n_databases);
-  BSON_APPEND_ARRAY(reply, "collectionsToMove", x->to_move);
+  BSON_APPEND_ARRAY(reply, "collectionsToMove", x->to_move.bson);
 }
 
 static void report(bson_t *reply, struct arena *a, const struct removal *x) {
@@ -206,7 +203,7 @@ static void report(bson_t *reply, struct arena *a, const struct removal *x) {
   if (x->state == ONGOING) {
     bson_t *remaining = DOC_BEGIN(reply, "remaining");
     bson_append_int64(remaining, "chunks", -1, x->chunks - (int64_t)x->n_collections); // each is one chunk
-    bson_append_int64(remaining, "collectionsToMove", -1, x->n_to_move);
+    bson_append_int64(remaining, "collectionsToMove", -1, x->to_move.n);
     bson_append_int64(remaining, "dbs", -1, (int64_t)x->n_databases);
     bson_append_int64(remaining, "jumboChunks", -1, x->jumbo);
     bson_append_document_end(reply, remaining);

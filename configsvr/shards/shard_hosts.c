@@ -67,9 +67,7 @@ void shard_hosts_update(struct operation *op, struct config_server *cs) {
 }
 
 static bool lists_any(const bson_t *hello, const char *const *hosts, size_t n) {
-  bson_t listed;
-  if (!doc_doc(hello, "hosts", &listed)) return false;
-  for (bson_iter_t it = doc_iter(&listed); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(hello, "hosts"); bson_iter_next(&it);) {
     for (size_t i = 0; BSON_ITER_HOLDS_UTF8(&it) && i < n; i++)
       if (!strcmp(bson_iter_utf8(&it, NULL), hosts[i])) return true;
   }

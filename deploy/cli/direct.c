@@ -20,9 +20,8 @@ struct call {
 
 // Returns true if any reply arrives.
 static bool responds(struct operation *op, const struct call *c, int64_t timeout_ms, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
-  BSON_APPEND_INT32(body, "ping", 1);
+  bson_t *body = doc_of_int32(op->arena, "ping", 1);
   struct remote_command ping = {.db = "admin", .body = body, .timeout_ms = timeout_ms, .probe = true};
   return remote_call(op, c->remotes, c->host, &ping, &reply, err) || reply;
 }

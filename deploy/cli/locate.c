@@ -183,9 +183,8 @@ bool locate_bypasses_launcher(const struct command_line *line) {
 static bool ask_launcher(const struct command_line *line, struct uri *uri, struct error *err) {
   struct arena *a = line->arena;
   const char *folder = running_cluster(err);
-  bson_t *request = arena_bson(a);
   const bson_t *reply;
-  BSON_APPEND_UTF8(request, "do", "status");
+  bson_t *request = doc_of_str(a, "do", "status");
   if (!folder || !launcher_request(a, folder, request, &reply, err)) return false;
   const char *text = doc_str(reply, "uri", "");
   if (!uri_parse(a, text, uri, err)) return false;

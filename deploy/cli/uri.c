@@ -143,9 +143,8 @@ bool uri_check_hello(const struct uri *uri, const char *host, const bson_t *hell
 bool uri_check_set(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
                    int64_t timeout_ms, struct error *err) {
   if (!uri->replica_set) return true;
-  bson_t *body = arena_bson(op->arena);
   const bson_t *hello;
-  BSON_APPEND_INT32(body, "hello", 1);
+  bson_t *body = doc_of_int32(op->arena, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = timeout_ms};
   return remote_call(op, remotes, host, &command, &hello, err) && uri_check_hello(uri, host, hello, err);
 }

@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "mongos/ddl/ddl.h"
@@ -58,16 +59,12 @@ void sampler_append_status(const struct sampler *s, bson_t *reply) {
 
 // --- taking samples ---
 
-static void copy_field(bson_t *to, const bson_t *from, const char *name) {
-  doc_append_field(to, NULL, from, name);
-}
-
 // Spends a credit. false: it is not kept.
 static bool add(struct sampler *s, struct sampled *c, const struct request *r, bson_t *cmd) {
   uint8_t id[16];
   c->credit--;
-  copy_field(cmd, r->body, "collation");
-  copy_field(cmd, r->body, "let");
+  doc_append_field(cmd, NULL, r->body, "collation");
+  doc_append_field(cmd, NULL, r->body, "let");
   if (cmd->len > SAMPLE_BYTES || s->pending.bytes > PENDING_BYTES ||
       !doc_nests_within(bson_get_data(cmd), cmd->len, DOC_MAX_STORED_DEPTH - 1))
     return false;
@@ -117,7 +114,7 @@ static void take_statements(struct sampler *s, struct sampled *c, const struct r
 static void take_modify(struct sampler *s, struct sampled *c, const struct request *r) {
   const char *const fields[] = {r->name, "query", "sort", "remove", "update", "arrayFilters", "upsert", "new"};
   bson_t *cmd = arena_bson(r->op->arena);
-  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) copy_field(cmd, r->body, fields[i]);
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) doc_append_field(cmd, NULL, r->body, fields[i]);
   s->writes += add(s, c, r, cmd);
 }
 
@@ -133,7 +130,7 @@ void sampler_take(struct sampler *s, const struct request *r) {
     take_statements(s, c, r, *name == 'u' ? WRITE_UPDATE : WRITE_DELETE);
   else if (!strcmp(name, "findAndModify"))
     take_modify(s, c, r);
-  else if (!strcmp(name, "find") || !strcmp(name, "aggregate") || !strcmp(name, "count") || !strcmp(name, "distinct"))
+  else if (STRING_IS_ONE_OF(name, "find", "aggregate", "count", "distinct"))
     take_read(s, c, r);
 }
 
@@ -236,7 +233,7 @@ static bool check_configuration(const bson_t *body, struct error *err) {
 
 static bson_t *configuration_of(struct arena *a, const bson_t *doc) {
   bson_t *out = arena_bson(a);
-  copy_field(out, doc, "mode");
+  doc_append_field(out, NULL, doc, "mode");
   if (is_on(doc)) BSON_APPEND_DOUBLE(out, "samplesPerSecond", doc_double(doc, "samplesPerSecond", 0));
   return out;
 }

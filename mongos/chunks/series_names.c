@@ -3,16 +3,12 @@
 
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/query/buckets.h"
 #include "mongos/routing/placement.h"
 #include "mongos/routing/routing_cache.h"
-
-static bool is_listed(const char *name, const char *const *list) {
-  while (*list != NULL && strcmp(*list, name) != 0) list++;
-  return *list != NULL;
-}
 
 static void append_bounds(struct arena *a, const bson_t *series, const bson_t *bounds, bson_t *to) {
   struct bson_array list = BSON_ARRAY_BEGIN(to, "bounds");
@@ -32,7 +28,7 @@ static const bson_t *translated(const struct request *r, const char *ns, const b
   for (bool more = bson_iter_init(&it, r->body) && bson_iter_next(&it); more && bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it);
     iter_doc(&value, &it);
-    if (BSON_ITER_HOLDS_DOCUMENT(&it) && is_listed(field, keys))
+    if (BSON_ITER_HOLDS_DOCUMENT(&it) && string_in_list(field, keys))
       BSON_APPEND_DOCUMENT(body, field, buckets_key_of_series(a, series, &value));
     else if (BSON_ITER_HOLDS_ARRAY(&it) && strcmp(field, "bounds") == 0)
       append_bounds(a, series, &value, body);
@@ -57,7 +53,7 @@ bool series_names_admit(struct request *r, struct error *err) {
                                          "configureCollectionBalancing",
                                          NULL};
   const char *ns = r->coll != NULL ? buckets_series_namespace(r->op->arena, r->coll) : NULL;
-  if (ns == NULL || !is_listed(r->command->name, commands) || !namespace_valid(ns, NULL)) return true;
+  if (ns == NULL || !string_in_list(r->command->name, commands) || !namespace_valid(ns, NULL)) return true;
   struct placement p;
   routing_cache_invalidate(router_of(r)->cache, ns, NULL, NULL);
   if (!placement_get(r->op, router_of(r), ns, false, &p, err)) return false;

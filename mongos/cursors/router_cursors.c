@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/trace.h"
 #include "common/net/server/delivery.h"
 #include "common/service/cursors/cursor_id.h"
@@ -251,27 +252,19 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   return all;
 }
 
-struct idle_listing {
-  bson_t *array;
-  uint32_t n;
-};
-
 static bool append_idle(void *listing, const void *key, size_t len, void *cursor) {
-  struct idle_listing *l = listing;
+  struct bson_array *l = listing;
   const struct router_cursor *c = cursor;
-  char text[16];
-  const char *name;
   if (c->op != NULL) return true;
-  bson_uint32_to_string(l->n++, &name, text, sizeof text);
-  BCON_APPEND(l->array, name, "{", "type", "idleCursor", "host", BCON_UTF8(c->rt->host_port), "ns", BCON_UTF8(c->ns),
-              "cursor", "{", "cursorId", BCON_INT64(c->id), "lastAccessDate",
+  BCON_APPEND(l->bson, bson_array_next_key(l), "{", "type", "idleCursor", "host", BCON_UTF8(c->rt->host_port), "ns",
+              BCON_UTF8(c->ns), "cursor", "{", "cursorId", BCON_INT64(c->id), "lastAccessDate",
               BCON_DATE_TIME(clock_wall_ms() - (clock_mono_ms() - c->last_used_ms)), "noCursorTimeout",
               BCON_BOOL(c->no_timeout), "awaitData", BCON_BOOL(c->awaits), "}", "}");
   return true;
 }
 
 void router_cursors_append_idle(const struct router *rt, bson_t *array, uint32_t *n) {
-  struct idle_listing l = {array, *n};
+  struct bson_array l = {.bson = array, .n = *n};
   map_each(rt->cursors->by_id, append_idle, &l);
   *n = l.n;
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/server/advertised.h"
 #include "common/service/quiesce_mode.h"
 #include "mongos/load_balancer.h"
@@ -15,19 +16,13 @@ enum { SESSION_TIMEOUT_MINUTES = 30 };
 
 // Answers the compressors that both sides have, in the client's order; the first one is used from then on.
 static void agree_on_compression(struct request *r, bson_t *reply) {
-  bson_t offered, agreed;
-  bson_iter_t it;
+  bson_t agreed = BSON_INITIALIZER;
+  struct bson_array names = {.bson = &agreed};
   enum compressor chosen = COMPRESSOR_NONE;
-  uint32_t n = 0;
-  if (!doc_doc(r->body, "compression", &offered) || !bson_iter_init(&it, &offered)) return;
-  bson_init(&agreed);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_children(r->body, "compression"); bson_iter_next(&it);) {
     enum compressor c = BSON_ITER_HOLDS_UTF8(&it) ? compressor_by_name(bson_iter_utf8(&it, NULL)) : COMPRESSOR_NONE;
     if (c == COMPRESSOR_NONE) continue;
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string(n++, &key, text, sizeof text);
-    bson_append_utf8(&agreed, key, (int)len, bson_iter_utf8(&it, NULL), -1);
+    bson_array_add_str(&names, bson_iter_utf8(&it, NULL));
     if (chosen == COMPRESSOR_NONE) chosen = c;
   }
   if (chosen != COMPRESSOR_NONE) {

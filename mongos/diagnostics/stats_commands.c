@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/requests/rejection.h"
@@ -74,11 +75,7 @@ static void add_index_sizes(bson_t *to, const struct shard_call *calls, size_t n
 }
 
 static bool is_scaled(const char *field) {
-  static const char *const sizes[] = {"size",           "storageSize", "freeStorageSize",
-                                      "totalIndexSize", "totalSize",   "maxSize"};
-  for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
-    if (strcmp(field, sizes[i]) == 0) return true;
-  return false;
+  return STRING_IS_ONE_OF(field, "size", "storageSize", "freeStorageSize", "totalIndexSize", "totalSize", "maxSize");
 }
 
 // Returns a shard's reply in the client's scale.

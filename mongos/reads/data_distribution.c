@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/remote/realistic.h"
 #include "mongos/reads/aggregate.h"
 
@@ -34,18 +35,14 @@ static bool storage_stats(const bson_t *reply, bson_t *stats) {
   return doc_doc(row, "storageStats", stats);
 }
 
-static void add_shard(bson_t *array, uint32_t at, const char *shard, int64_t orphans, int64_t owned, double average) {
-  char text[16];
-  const char *key;
-  size_t len = bson_uint32_to_string(at, &key, text, sizeof text);
-  bson_t row;
-  bson_append_document_begin(array, key, (int)len, &row);
-  bson_append_utf8(&row, "shardName", -1, shard, -1);
-  doc_append_num(&row, "numOrphanedDocs", orphans);
-  doc_append_num(&row, "numOwnedDocuments", owned);
-  doc_append_num(&row, "ownedSizeBytes", (int64_t)((double)owned * average));
-  doc_append_num(&row, "orphanedSizeBytes", (int64_t)((double)orphans * average));
-  bson_append_document_end(array, &row);
+static void add_shard(struct bson_array *array, const char *shard, int64_t orphans, int64_t owned, double average) {
+  bson_t *row = BSON_ARRAY_BEGIN_DOC(array);
+  bson_append_utf8(row, "shardName", -1, shard, -1);
+  doc_append_num(row, "numOrphanedDocs", orphans);
+  doc_append_num(row, "numOwnedDocuments", owned);
+  doc_append_num(row, "ownedSizeBytes", (int64_t)((double)owned * average));
+  doc_append_num(row, "orphanedSizeBytes", (int64_t)((double)orphans * average));
+  bson_array_end_doc(array, row);
 }
 
 static bool distribution_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
@@ -68,10 +65,8 @@ static bool distribution_attempt(struct operation *op, struct router *rt, const 
   }
   shard_calls_run(j->r, op, calls, j->n_shards, CALL_READ);
   if (!shard_calls_ok(rt, p, calls, j->n_shards, err)) return false;
-  bson_t array;
   bson_append_utf8(j->row, "ns", -1, p->ns, -1);
-  bson_append_array_begin(j->row, "shards", -1, &array);
-  uint32_t at = 0;
+  struct bson_array array = BSON_ARRAY_BEGIN(j->row, "shards");
   for (size_t i = 0; i < j->n_shards; i++) {
     bson_t stats;
     int64_t count = 0, orphans = 0;
@@ -82,9 +77,9 @@ static bool distribution_attempt(struct operation *op, struct router *rt, const 
       average = doc_double(&stats, "avgObjSize", 0);
     }
     bool has_chunk = chunk_map_shard_count(p->routing->chunks, j->shards[i].name) > 0;
-    if (has_chunk || orphans > 0) add_shard(&array, at++, j->shards[i].name, orphans, count - orphans, average);
+    if (has_chunk || orphans > 0) add_shard(&array, j->shards[i].name, orphans, count - orphans, average);
   }
-  bson_append_array_end(j->row, &array);
+  bson_array_end(j->row, &array);
   return true;
 }
 

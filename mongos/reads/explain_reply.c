@@ -20,35 +20,23 @@ static const char *connection_string(struct request *r, const struct shard_call 
   return set != NULL ? replica_set_string(set) : c->host;
 }
 
-static void begin_element(bson_t *array, size_t i, bson_t *element) {
-  char text[16];
-  const char *key;
-  size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-  bson_append_document_begin(array, key, (int)len, element);
-}
-
-static void copy_field(const bson_t *from, const char *field, bson_t *to) {
-  doc_append_field(to, NULL, from, field);
-}
-
 static void append_planner(struct request *r, const char *stage, const struct shard_call *calls, size_t n,
                            bson_t *reply) {
-  bson_t shards;
   bson_t *planner = DOC_BEGIN(reply, "queryPlanner");
   bson_t *plan = DOC_BEGIN(planner, "winningPlan");
   bson_append_utf8(plan, "stage", -1, stage, -1);
-  bson_append_array_begin(plan, "shards", -1, &shards);
+  struct bson_array shards = BSON_ARRAY_BEGIN(plan, "shards");
   for (size_t i = 0; i < n; i++) {
-    bson_t shard, inner;
-    begin_element(&shards, i, &shard);
-    copy_field(calls[i].reply, "explainVersion", &shard);
-    bson_append_utf8(&shard, "shardName", -1, name_of(&calls[i]), -1);
-    bson_append_utf8(&shard, "connectionString", -1, connection_string(r, &calls[i]), -1);
-    copy_field(calls[i].reply, "serverInfo", &shard);
-    if (doc_doc(calls[i].reply, "queryPlanner", &inner)) bson_concat(&shard, &inner);
-    bson_append_document_end(&shards, &shard);
+    bson_t inner;
+    bson_t *shard = BSON_ARRAY_BEGIN_DOC(&shards);
+    doc_append_field(shard, NULL, calls[i].reply, "explainVersion");
+    bson_append_utf8(shard, "shardName", -1, name_of(&calls[i]), -1);
+    bson_append_utf8(shard, "connectionString", -1, connection_string(r, &calls[i]), -1);
+    doc_append_field(shard, NULL, calls[i].reply, "serverInfo");
+    if (doc_doc(calls[i].reply, "queryPlanner", &inner)) bson_concat(shard, &inner);
+    bson_array_end_doc(&shards, shard);
   }
-  bson_append_array_end(plan, &shards);
+  bson_array_end(plan, &shards);
   bson_append_document_end(planner, plan);
   bson_append_document_end(reply, planner);
 }
@@ -81,34 +69,32 @@ static void append_shard_stats(const struct shard_call *calls, size_t n, bson_t 
   static const char *const fields[] = {"executionSuccess",  "errorMessage",        "errorCode",
                                        "nReturned",         "executionTimeMillis", "totalKeysExamined",
                                        "totalDocsExamined", "executionStages",     "allPlansExecution"};
-  bson_t shards;
-  bson_append_array_begin(stages, "shards", -1, &shards);
+  struct bson_array shards = BSON_ARRAY_BEGIN(stages, "shards");
   for (size_t i = 0; i < n; i++) {
-    bson_t shard, stats;
-    begin_element(&shards, i, &shard);
-    bson_append_utf8(&shard, "shardName", -1, name_of(&calls[i]), -1);
+    bson_t stats;
+    bson_t *shard = BSON_ARRAY_BEGIN_DOC(&shards);
+    bson_append_utf8(shard, "shardName", -1, name_of(&calls[i]), -1);
     if (doc_doc(calls[i].reply, "executionStats", &stats)) {
-      for (size_t f = 0; f < sizeof fields / sizeof *fields; f++) copy_field(&stats, fields[f], &shard);
+      for (size_t f = 0; f < sizeof fields / sizeof *fields; f++) doc_append_field(shard, NULL, &stats, fields[f]);
     }
-    bson_append_document_end(&shards, &shard);
+    bson_array_end_doc(&shards, shard);
   }
-  bson_append_array_end(stages, &shards);
+  bson_array_end(stages, &shards);
 }
 
 static void append_all_plans(const struct shard_call *calls, size_t n, bson_t *stats) {
-  bson_t list, one, plans;
+  bson_t one, plans;
   if (n == 0 || !doc_doc(calls[0].reply, "executionStats", &one) || !doc_has(&one, "allPlansExecution")) return;
-  bson_append_array_begin(stats, "allPlansExecution", -1, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(stats, "allPlansExecution");
   for (size_t i = 0; i < n; i++) {
-    bson_t shard;
-    begin_element(&list, i, &shard);
-    bson_append_utf8(&shard, "shardName", -1, name_of(&calls[i]), -1);
+    bson_t *shard = BSON_ARRAY_BEGIN_DOC(&list);
+    bson_append_utf8(shard, "shardName", -1, name_of(&calls[i]), -1);
     if (doc_doc(calls[i].reply, "executionStats", &one) && doc_doc(&one, "allPlansExecution", &plans)) {
-      bson_append_array(&shard, "allPlans", -1, &plans);
+      bson_append_array(shard, "allPlans", -1, &plans);
     }
-    bson_append_document_end(&list, &shard);
+    bson_array_end_doc(&list, shard);
   }
-  bson_append_array_end(stats, &list);
+  bson_array_end(stats, &list);
 }
 
 void explain_append_query(struct request *r, const char *stage, const struct shard_call *calls, size_t n,
@@ -168,7 +154,8 @@ void explain_append_pipeline(struct request *r, const struct aggregate_plan *pla
     static const char *const fields[] = {"explainVersion", "stages", "queryPlanner", "executionStats"};
     bson_t *shard = DOC_BEGIN(shards, name_of(&calls[i]));
     bson_append_utf8(shard, "host", -1, calls[i].host, -1);
-    for (size_t f = 0; f < sizeof fields / sizeof *fields; f++) copy_field(calls[i].reply, fields[f], shard);
+    for (size_t f = 0; f < sizeof fields / sizeof *fields; f++)
+      doc_append_field(shard, NULL, calls[i].reply, fields[f]);
     bson_append_document_end(shards, shard);
   }
   bson_append_document_end(reply, shards);

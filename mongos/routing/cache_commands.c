@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/routing_cache.h"
 
@@ -11,27 +12,19 @@ enum { CHUNK_LIST_MAX_BYTES = 16 * 1024 * 1024 - 64 * 1024 };
 struct chunk_list {
   const struct chunk_map *map;
   struct arena *arena;
-  bson_t *array;
-  uint32_t n;
+  struct bson_array array;
   bool too_long;
 };
 
 static bool add_chunk(void *ctx, const struct chunk *c) {
   struct chunk_list *l = ctx;
   const bson_t *min, *max;
-  char text[16];
-  const char *key;
-  bson_t pair;
-  if (l->array->len > CHUNK_LIST_MAX_BYTES) {
+  if (l->array.bson->len > CHUNK_LIST_MAX_BYTES) {
     l->too_long = true;
     return false;
   }
   chunk_docs(l->map, l->arena, c, &min, &max);
-  size_t len = bson_uint32_to_string(l->n++, &key, text, sizeof text);
-  bson_append_array_begin(l->array, key, (int)len, &pair);
-  bson_append_document(&pair, "0", 1, min);
-  bson_append_document(&pair, "1", 1, max);
-  bson_append_array_end(l->array, &pair);
+  BCON_APPEND(l->array.bson, bson_array_next_key(&l->array), "[", BCON_DOCUMENT(min), BCON_DOCUMENT(max), "]");
   return true;
 }
 
@@ -68,12 +61,12 @@ static bool run_get_shard_version(struct request *r, bson_t *reply, struct error
   bson_append_oid(reply, "versionEpoch", -1, &v.epoch);
   doc_append_ts(reply, "versionTimestamp", v.timestamp);
   if (!doc_bool(r->body, "fullMetadata", false)) return true;
-  struct chunk_list l = {.map = cached->chunks, .arena = r->op->arena, .array = arena_bson(r->op->arena)};
+  struct chunk_list l = {.map = cached->chunks, .arena = r->op->arena, .array.bson = arena_bson(r->op->arena)};
   chunk_map_all(cached->chunks, add_chunk, &l);
   if (l.too_long) {
     bson_append_bool(reply, "exceededSize", -1, true);
   } else {
-    bson_append_array(reply, "chunks", -1, l.array);
+    bson_append_array(reply, "chunks", -1, l.array.bson);
   }
   return true;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
 #include "common/net/loop/concern_state.h"
@@ -13,24 +14,15 @@
 // Milliseconds a metadata change may wait for its majority at least.
 enum { MAJORITY_WTIMEOUT_MS = 60000 };
 
-static bool in_list(const char *const *list, const char *name) {
-  if (list == NULL) return false;
-  for (; *list != NULL; list++) {
-    if (strcmp(*list, name) == 0) return true;
-  }
-  return false;
-}
-
 // Fields of the envelope that are renewed on every hop.
 static bool belongs_to_hop(const char *name) {
   if (name[0] == '$') return strcmp(name, "$readPreference") != 0;
-  if (name[0] == 'a')
-    return !strcmp(name, "apiVersion") || !strcmp(name, "apiStrict") || !strcmp(name, "apiDeprecationErrors");
+  if (name[0] == 'a') return STRING_IS_ONE_OF(name, "apiVersion", "apiStrict", "apiDeprecationErrors");
   return strcmp(name, "shardVersion") == 0 || strcmp(name, "databaseVersion") == 0;
 }
 
 static bool stays_behind(const char *name, const void *drop) {
-  return belongs_to_hop(name) || in_list(drop, name);
+  return belongs_to_hop(name) || string_in_list(name, drop);
 }
 
 void forward_fields(bson_t *to, const bson_t *body, const char *const *drop) {
@@ -51,7 +43,7 @@ bson_t *forward_renamed(const struct request *r, const char *name, const bson_va
   if (!doc_first(r->body, &it)) return body;
   while (bson_iter_next(&it)) {
     const char *field = bson_iter_key(&it);
-    if (belongs_to_hop(field) || in_list(drop, field)) continue;
+    if (belongs_to_hop(field) || string_in_list(field, drop)) continue;
     doc_append_iter(body, NULL, &it);
   }
   return body;
@@ -61,9 +53,8 @@ void forward_reply(bson_t *to, const bson_t *reply) {
   bson_iter_t it;
   for (struct elements e = elements_of(reply); elements_next(&e);) {
     const char *name = elements_name(&e);
-    if (name[0] == '$' || strcmp(name, "ok") == 0 || strcmp(name, "operationTime") == 0 ||
-        strcmp(name, "electionId") == 0 || strcmp(name, "opTime") == 0 || strcmp(name, "readOnly") == 0 ||
-        strcmp(name, "moved") == 0 || strcmp(name, "writtenMB") == 0) {
+    if (name[0] == '$' ||
+        STRING_IS_ONE_OF(name, "ok", "operationTime", "electionId", "opTime", "readOnly", "moved", "writtenMB")) {
       continue;
     }
     if (elements_iter(&e, &it)) doc_append_iter(to, name, &it);

@@ -25,8 +25,8 @@ static bool commit_satisfies(struct request *r, const bson_t *concern) {
 // Returns a writeConcernError for a failed wait. It never has the shard's error code, because that code could make a
 // driver run the committed transaction again.
 static const bson_t *concern_failure(struct arena *a, const char *shard, const struct error *cause) {
-  bson_t *failure = arena_bson(a);
   char name[24];
+  bson_t *failure = arena_bson(a);
   bson_append_int32(failure, "code", -1, ERR_WriteConcernFailed);
   bson_append_utf8(failure, "codeName", -1, error_code_name(ERR_WriteConcernFailed, name), -1);
   bson_append_utf8(failure, "errmsg", -1,

@@ -2,8 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/map.h"
+#include "common/base/arena_map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/writes/write_command.h"
 #include "proto/reply.h"
 
@@ -18,10 +19,6 @@ static void write_result_upserted(struct write_result *x, size_t index, const bs
   x->upserted = arena_grow(x->arena, x->upserted, x->n_upserted, &x->cap_upserted, sizeof *x->upserted);
   x->upserted[x->n_upserted].index = index;
   x->upserted[x->n_upserted++].id = value_copy(x->arena, id);
-}
-
-static void free_map(void *map) {
-  map_free(map, NULL);
 }
 
 static void append_cause(bson_t *causes, size_t index, const struct error *err) {
@@ -57,8 +54,7 @@ static void add_cause(struct arena *a, struct write_error *known, const struct e
 
 void write_result_error(struct write_result *x, size_t index, const struct error *err) {
   if (x->error_places == NULL) {
-    x->error_places = map_new();
-    arena_on_free(x->arena, free_map, x->error_places);
+    x->error_places = map_in_arena(x->arena);
   }
   uintptr_t place = (uintptr_t)map_get(x->error_places, &index, sizeof index); // 0 = none, else 1 + number
   if (place > 0) {
@@ -115,10 +111,6 @@ static int compare_errors(const void *a, const void *b) {
   return x < y ? -1 : x > y;
 }
 
-static void append_key(uint32_t i, char text[16], const char **key) {
-  bson_uint32_to_string(i, key, text, 16);
-}
-
 static int compare_upserted(const void *a, const void *b) {
   const struct upserted_document *x = a, *y = b;
   return x->index < y->index ? -1 : x->index > y->index;
@@ -127,18 +119,14 @@ static int compare_upserted(const void *a, const void *b) {
 static void append_upserted(struct write_result *x, bson_t *reply) {
   if (x->n_upserted == 0) return;
   qsort(x->upserted, x->n_upserted, sizeof *x->upserted, compare_upserted);
-  bson_t array;
-  bson_append_array_begin(reply, "upserted", -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, "upserted");
   for (size_t i = 0; i < x->n_upserted; i++) {
-    char text[16];
-    const char *key;
-    append_key((uint32_t)i, text, &key);
-    bson_t *entry = DOC_BEGIN(&array, key);
+    bson_t *entry = BSON_ARRAY_BEGIN_DOC(&array);
     bson_append_int32(entry, "index", -1, (int32_t)x->upserted[i].index);
     doc_append_value(entry, "_id", &x->upserted[i].id);
-    bson_append_document_end(&array, entry);
+    bson_array_end_doc(&array, entry);
   }
-  bson_append_array_end(reply, &array);
+  bson_array_end(reply, &array);
 }
 
 static void append_errors(struct write_result *x, bool ordered, bson_t *reply) {
@@ -186,15 +174,9 @@ static int compare_numbers(const void *a, const void *b) {
 static void append_retried(struct write_result *x, bson_t *reply) {
   if (x->n_retried == 0) return;
   qsort(x->retried, x->n_retried, sizeof *x->retried, compare_numbers);
-  bson_t array;
-  bson_append_array_begin(reply, "retriedStmtIds", -1, &array);
-  for (size_t i = 0; i < x->n_retried; i++) {
-    char text[16];
-    const char *key;
-    append_key((uint32_t)i, text, &key);
-    bson_append_int32(&array, key, -1, x->retried[i]);
-  }
-  bson_append_array_end(reply, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, "retriedStmtIds");
+  for (size_t i = 0; i < x->n_retried; i++) bson_array_add_value(&array, value_int32(x->retried[i]));
+  bson_array_end(reply, &array);
 }
 
 void write_result_append(struct write_result *x, enum write_kind kind, bool ordered, bson_t *reply) {

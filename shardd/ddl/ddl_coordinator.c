@@ -349,10 +349,6 @@ struct calls {
   struct error error;    // the first one
 };
 
-static const char *first_name(const bson_t *cmd) {
-  return doc_first_key(cmd);
-}
-
 static void call_branch(struct operation *op, size_t i, void *ctx) {
   struct calls *c = ctx;
   struct error err = {0};
@@ -363,7 +359,7 @@ static void call_branch(struct operation *op, size_t i, void *ctx) {
   if (err.code == ERR_ShardNotFound) return; // removed from the cluster: it has nothing to say in this any more
   // invariant: who asked this member takes no other one's absence for its own, and does not ask again
   if (error_is_network(err.code)) err.code = ERR_FailedToSatisfyReadPreference;
-  error_prefix(&err, "Failed command %s on shard %s", first_name(c->cmd), c->shards->names[i]);
+  error_prefix(&err, "Failed command %s on shard %s", doc_first_key(c->cmd), c->shards->names[i]);
   if (!c->error.code) c->error = err;
 }
 

@@ -73,9 +73,8 @@ static bool check_uuid(struct operation *op, struct shard *sh, const bson_t *com
 
 static bool tell_config(struct operation *op, struct shard *sh, const char *from, const char *to,
                         const uint8_t uuid[16], const bson_t *doc, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
   uint8_t target[16];
-  BSON_APPEND_INT32(cmd, "_configsvrCommitRenameCollection", 1);
+  bson_t *cmd = doc_of_int32(op->arena, "_configsvrCommitRenameCollection", 1);
   BSON_APPEND_UTF8(cmd, "from", from);
   BSON_APPEND_UTF8(cmd, "to", to);
   doc_append_uuid(cmd, "uuid", uuid);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/base/map.h"
+#include "common/base/arena_map.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/store/session_names.h"
@@ -22,9 +22,8 @@ struct sending {
 };
 
 static bool deliver(struct operation *op, const struct sending *x, const bson_t *records, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
   const bson_t *reply;
-  BSON_APPEND_INT32(cmd, "_shardsvrStoreRetryRecords", 1);
+  bson_t *cmd = doc_of_int32(op->arena, "_shardsvrStoreRetryRecords", 1);
   BSON_APPEND_ARRAY(cmd, "records", records);
   if (!x->host) return ddl_call(op, x->sh, x->shards, cmd, err);
   struct remote_command call = {.db = "admin", .body = cmd, .timeout_ms = PEER_TIMEOUT_MS};
@@ -128,10 +127,6 @@ static void add_if_new(struct write *w, struct store *s, struct arena *a, bool a
     change_session(write_changes(w), id.lsid, id.txn, (int32_t)id.stmt, &answer, NULL, NULL);
 }
 
-static void free_set(void *set) {
-  map_free(set, NULL);
-}
-
 static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = &shard_of(r)->node;
   bson_t records;
@@ -140,8 +135,7 @@ static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   // A nearly full disk must not block a drop, which may be the way to free the space. It takes markers, which are few.
   bool full = !write_admit(r->op, n->repl, err);
   if (full && err->code != ERR_OutOfDiskSpace) return false;
-  struct map *added = map_new();
-  arena_on_free(r->op->arena, free_set, added);
+  struct map *added = map_in_arena(r->op->arena);
   *err = (struct error){0};
   struct write *w = write_begin(r->op, n->repl);
   write_of_move(w);

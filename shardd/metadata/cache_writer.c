@@ -97,8 +97,8 @@ static bool put_collection(struct operation *op, struct shard *sh, struct write 
 // Cached chunks that begin inside [min, max) are superseded by it.
 static bool delete_covered(struct operation *op, struct shard *sh, struct write *w, const char *ns,
                            const struct row *row, struct error *err) {
-  bson_t *filter = arena_bson(op->arena);
-  BCON_APPEND(filter, "_id", "{", "$gt", BCON_DOCUMENT(row->min), "$lt", BCON_DOCUMENT(row->max), "}");
+  bson_t *filter =
+      ARENA_BCON(op->arena, "_id", "{", "$gt", BCON_DOCUMENT(row->min), "$lt", BCON_DOCUMENT(row->max), "}");
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, ns, filter, NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) {

@@ -39,7 +39,7 @@ bool decision_begin(struct operation *op, struct shard *sh, const struct coordin
 static bool settle_own_task(struct shard *sh, struct operation *op, struct write *w, const struct coordinator_doc *d,
                             int64_t orphans, struct error *err) {
   struct range_deletion_doc task;
-  bson_value_t id = uuid_value(d->id);
+  bson_value_t id = value_uuid(d->id);
   if (d->decision == DECISION_ABORTED) return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &id, err);
   if (!range_deleter_task(sh->deleter, op->arena, d->id, &task)) return true; // done with already
   task.pending = false;
@@ -59,7 +59,7 @@ static void announce_last_chunk(struct arena *a, struct shard *sh, struct write 
 static bool write_decision(struct operation *op, struct shard *sh, const struct coordinator_doc *d, int64_t orphans,
                            struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
-  bson_value_t id = uuid_value(d->id);
+  bson_value_t id = value_uuid(d->id);
   write_atomic(w);
   // The write of an interrupted decision_begin() holds this lock until it is applied.
   if (!local_lock(op, &sh->node, w, COORDINATORS_NS, &id, err)) return false;
@@ -127,7 +127,7 @@ bool decision_tell(struct operation *op, struct shard *sh, const struct coordina
 }
 
 bool decision_forget(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
-  bson_value_t id = uuid_value(d->id);
+  bson_value_t id = value_uuid(d->id);
   return local_delete_now(op, &sh->node, COORDINATORS_NS, &id, err);
 }
 

@@ -166,7 +166,7 @@ static bool migration_decision(struct request *r, bson_t *reply, struct error *e
   const bson_t *doc;
   if (!doc_uuid(r->body, "uuid", id)) return error_set(err, ERR_NoSuchKey, "Missing required field 'uuid'");
   if (!shard_wait_recovered(r->op, sh, err) || !repl_barrier(r->op, sh->node.repl, err)) return false;
-  bson_value_t key = uuid_value(id);
+  bson_value_t key = value_uuid(id);
   bool known = local_find_id(&sh->node, r->op->arena, COORDINATORS_NS, &key, &doc);
   BSON_APPEND_UTF8(reply, "decision", known ? doc_str(doc, "decision", "none") : "forgotten");
   return true;

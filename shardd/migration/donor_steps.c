@@ -179,8 +179,7 @@ static bool start_recipient(struct operation *op, struct migration_donor *d, str
   struct shard *sh = d->sh;
   struct shard_list to = {.names = &d->request.to, .n = 1};
   if (!retry_records_send_earlier(op, sh, d->request.ns, d->doc.collection, &to, err)) return false;
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_recvChunkStart", d->request.ns);
+  bson_t *cmd = doc_of_str(op->arena, "_recvChunkStart", d->request.ns);
   BSON_APPEND_BOOL(cmd, "parallelMigrateCloneSupported", true);
   doc_append_uuid(cmd, "uuid", d->doc.id);
   BCON_APPEND(cmd, "lsid", "{", "id", BCON_UUID(d->doc.lsid), "}");

@@ -5,14 +5,6 @@
 
 #include "common/bson/doc.h"
 
-bson_value_t uuid_value(const uint8_t uuid[16]) {
-  bson_value_t v = {.value_type = BSON_TYPE_BINARY};
-  v.value.v_binary.subtype = BSON_SUBTYPE_UUID;
-  v.value.v_binary.data_len = 16;
-  v.value.v_binary.data = (uint8_t *)uuid;
-  return v;
-}
-
 static void append_range(bson_t *doc, const bson_t *min, const bson_t *max) {
   BCON_APPEND(doc, "range", "{", "min", BCON_DOCUMENT(min), "max", BCON_DOCUMENT(max), "}");
 }

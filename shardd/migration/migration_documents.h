@@ -57,6 +57,4 @@ struct range_deletion_doc {
 const bson_t *range_deletion_doc_make(struct arena *a, const struct range_deletion_doc *d);
 bool range_deletion_doc_parse(struct arena *a, const bson_t *doc, struct range_deletion_doc *out, struct error *err);
 
-bson_value_t uuid_value(const uint8_t uuid[16]); // borrowed: a BinData of subtype 4
-
 #endif

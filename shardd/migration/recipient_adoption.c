@@ -85,7 +85,7 @@ bool recipient_adopt(struct operation *op, struct migration_recipient *r, struct
 static bool settle_task(struct operation *op, struct shard *sh, struct write *w, const uint8_t id[16],
                         enum decision decision, struct error *err) {
   struct range_deletion_doc task;
-  bson_value_t key = uuid_value(id);
+  bson_value_t key = value_uuid(id);
   if (decision == DECISION_COMMITTED) return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &key, err);
   if (!range_deleter_task(sh->deleter, op->arena, id, &task)) return true;
   task.pending = false;
@@ -97,7 +97,7 @@ bool recipient_settle(struct operation *op, struct shard *sh, const char *ns, co
                       enum decision decision, struct error *err) {
   INVARIANT(decision != DECISION_NONE);
   struct write *w = write_begin(op, sh->node.repl);
-  bson_value_t key = uuid_value(id), section = value_str(ns);
+  bson_value_t key = value_uuid(id), section = value_str(ns);
   write_atomic(w);
   return local_delete(&sh->node, w, RECIPIENTS_NS, &key, err) &&
          local_delete(&sh->node, w, SECTIONS_NS, &section, err) && settle_task(op, sh, w, id, decision, err) &&
@@ -105,7 +105,7 @@ bool recipient_settle(struct operation *op, struct shard *sh, const char *ns, co
 }
 
 bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]) {
-  bson_value_t key = uuid_value(id);
+  bson_value_t key = value_uuid(id);
   const bson_t *doc;
   return local_find_id(&sh->node, op->arena, RECIPIENTS_NS, &key, &doc);
 }
@@ -131,6 +131,6 @@ bool recipient_unstage(struct operation *op, struct shard *sh, const char *ns, c
   const struct range_file *f = c ? collection_file(c, file) : NULL;
   write_atomic(w);
   if (f && f->state == FILE_STAGED) change_unfile(write_changes(w), collection, file);
-  bson_value_t key = uuid_value(id);
+  bson_value_t key = value_uuid(id);
   return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &key, err) && write_commit(op, w, err);
 }

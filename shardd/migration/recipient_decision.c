@@ -24,10 +24,8 @@ static bool donor_is_shard(struct operation *op, const struct migration_recipien
 
 // Sets *abandoned if the donor will never send the decision.
 static bool ask_donor(struct operation *op, struct migration_recipient *r, bool *abandoned, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
   const bson_t *reply;
-  BSON_APPEND_UTF8(cmd, "_shardsvrMigrationDecision", r->ns);
-  doc_append_uuid(cmd, "uuid", r->id);
+  bson_t *cmd = ARENA_BCON(op->arena, "_shardsvrMigrationDecision", BCON_UTF8(r->ns), "uuid", BCON_UUID(r->id));
   *abandoned = false;
   if (!peer_call(op, r->sh, r->from_shard, "admin", cmd, ASK_TIMEOUT_MS, true, &reply, err)) {
     bool is_shard;

@@ -36,8 +36,7 @@ static const char *read_bounds(struct request *r, struct merge_request *m) {
 
 static bool tell_config(struct operation *op, struct shard *sh, const struct merge_request *m, const uint8_t uuid[16],
                         struct error *err) {
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_configsvrCommitChunksMerge", m->ns);
+  bson_t *cmd = doc_of_str(op->arena, "_configsvrCommitChunksMerge", m->ns);
   BSON_APPEND_UTF8(cmd, "shard", sh->name);
   doc_append_uuid(cmd, "collUUID", uuid);
   BCON_APPEND(cmd, "chunkRange", "{", "min", BCON_DOCUMENT(m->min), "max", BCON_DOCUMENT(m->max), "}");

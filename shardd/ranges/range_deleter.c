@@ -347,7 +347,7 @@ static bool work_on(struct operation *op, struct range_deleter *d, const struct 
   if (!owned) return range_deletion_work(op, d->sh, &doc, err);
   log_warn("RANGEDEL", "Abandoning a range deletion because this shard owns the range", "namespace:s range:s", doc.ns,
            range_text(op->arena, doc.min, doc.max));
-  bson_value_t id = uuid_value(doc.id);
+  bson_value_t id = value_uuid(doc.id);
   return local_delete_now(op, &d->sh->node, RANGE_DELETIONS_NS, &id, err);
 }
 

@@ -178,7 +178,7 @@ static bool finish(struct operation *op, struct shard *sh, const struct range_de
     sh->counters.bytes_deleted_by_range_deleter += f->bytes;
     change_unfile(write_changes(w), t->collection, f->id);
   }
-  bson_value_t id = uuid_value(t->id);
+  bson_value_t id = value_uuid(t->id);
   return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &id, err) && write_commit(op, w, err);
 }
 

@@ -58,8 +58,8 @@ static void describe(struct operation *op, const struct lead *co, bson_t *about)
 }
 
 static void log_transition(struct operation *op, const struct lead *co, const char *state) {
-  bson_t *details = arena_bson(op->arena);
   char text[37];
+  bson_t *details = arena_bson(op->arena);
   BSON_APPEND_UTF8(details, "newState", state);
   BSON_APPEND_UTF8(details, "oldState", co->state);
   BSON_APPEND_UTF8(details, "namespace", co->r->ns);

@@ -98,10 +98,6 @@ static void add(struct outbox *o, size_t batch, enum list list, const bson_t *do
   o->bytes += doc->len;
 }
 
-static const bson_t *id_document(struct arena *a, const bson_value_t *id) {
-  return doc_of_value(a, "_id", id);
-}
-
 bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc, bool changed, struct error *err) {
   struct shard_point at;
   struct chunk owner;
@@ -111,7 +107,7 @@ bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc,
     return error_prefix(err, "The document with _id %s cannot have the new shard key", value_text(scratch, &id));
   chunk_map_find(o->map, at, &owner);
   o->documents++;
-  const bson_t *deletion = changed ? id_document(scratch, &id) : NULL;
+  const bson_t *deletion = changed ? doc_of_value(scratch, "_id", &id) : NULL;
   for (size_t i = 0; i < o->n; i++) {
     if (!strcmp(o->batches[i].shard, owner.shard))
       add(o, i, DOCUMENTS, doc);
@@ -122,7 +118,7 @@ bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc,
 }
 
 void outbox_deletion(struct outbox *o, struct arena *scratch, const bson_value_t *id) {
-  const bson_t *deletion = id_document(scratch, id);
+  const bson_t *deletion = doc_of_value(scratch, "_id", id);
   o->documents++;
   for (size_t i = 0; i < o->n; i++) add(o, i, DELETED, deletion);
 }
@@ -142,9 +138,8 @@ struct send_state {
 };
 
 static void capture_rejected(struct outbox *o, const bson_t *reply) {
-  bson_t ids;
-  if (!doc_doc(reply, "refused", &ids)) return;
-  for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) capture_note(o->capture, bson_iter_value(&it));
+  for (bson_iter_t it = doc_children(reply, "refused"); bson_iter_next(&it);)
+    capture_note(o->capture, bson_iter_value(&it));
 }
 
 static void send_batch(struct operation *op, size_t i, void *ctx) {

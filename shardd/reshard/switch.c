@@ -41,8 +41,7 @@ enum {
 static bool finish_on_all(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
                           const bson_t *outcome, struct error *err) {
   struct shard_list all;
-  bson_t *cmd = arena_bson(op->arena);
-  BSON_APPEND_UTF8(cmd, "_shardsvrReshardFinish", ns);
+  bson_t *cmd = doc_of_str(op->arena, "_shardsvrReshardFinish", ns);
   doc_append_field(cmd, "id", doc, "uuid");
   if (outcome) BSON_APPEND_DOCUMENT(cmd, "outcome", outcome);
   return ddl_all_shards(op, sh, &all, err) && ddl_call(op, sh, &all, cmd, err);

@@ -58,8 +58,7 @@ struct coordination {
 
 // Returns {<name>: 1, lsid, txnNumber, autocommit: false}.
 static bson_t *transaction_command(struct arena *a, const struct coordination *c, const char *name) {
-  bson_t *body = arena_bson(a);
-  BSON_APPEND_INT32(body, name, 1);
+  bson_t *body = doc_of_int32(a, name, 1);
   BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(c->lsid), "}");
   BSON_APPEND_INT64(body, "txnNumber", c->txn_number);
   BSON_APPEND_BOOL(body, "autocommit", false);
@@ -141,8 +140,7 @@ static void repeat_request(struct operation *op, struct repetition x) {
 }
 
 static const bson_t *decision_document(struct arena *a, const struct coordination *c) {
-  bson_t *doc = arena_bson(a);
-  BCON_APPEND(doc, "_id", "{", "lsid", BCON_UUID(c->lsid), "txnNumber", BCON_INT64(c->txn_number), "}");
+  bson_t *doc = ARENA_BCON(a, "_id", "{", "lsid", BCON_UUID(c->lsid), "txnNumber", BCON_INT64(c->txn_number), "}");
   doc_append_ts(doc, "time", c->time);
   struct bson_array shards = BSON_ARRAY_BEGIN(doc, "shards");
   for (size_t i = 0; i < c->n; i++) bson_array_add_str(&shards, c->others[i].shard);

@@ -78,10 +78,6 @@ const char *collection_resource(struct check *c, const char *db, const char *col
   return namespace_resource(c, arena_printf(c->arena, "%s.%s", db, collection));
 }
 
-const char *command_name(const bson_t *command) {
-  return doc_first_key(command);
-}
-
 void replace_field(struct check *c, const char *field, bson_value_t value) {
   struct request *r = c->r;
   bson_t *body = arena_bson(c->arena);

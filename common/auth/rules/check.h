@@ -32,7 +32,6 @@ const char *name_in(struct check *c, const bson_t *doc, const char *field, const
 // As resources; NULL for NULL.
 const char *collection_resource(struct check *c, const char *db, const char *collection);
 const char *namespace_resource(struct check *c, const char *ns); // "db.collection" or "db"
-const char *command_name(const bson_t *command);
 
 // The request goes on with this value in that field, before all other options.
 void replace_field(struct check *c, const char *field, bson_value_t value);

@@ -16,7 +16,7 @@ static bool upserts(const bson_t *statement) {
 
 // Of c->body, which may be an explained command.
 static bool documents_of(struct check *c, const char *field, struct documents *out) {
-  struct request holder = {.name = command_name(c->body), .message = c->r->message, .body = c->body};
+  struct request holder = {.name = doc_first_key(c->body), .message = c->r->message, .body = c->body};
   return request_documents(&holder, field, out, c->err);
 }
 
@@ -49,7 +49,7 @@ static bool note_bulk_ops(struct check *c, uint8_t *kinds, size_t n) {
   bson_t op;
   if (!documents_of(c, "ops", &ops)) return false;
   while (documents_next(&ops, &op)) {
-    const char *name = command_name(&op);
+    const char *name = doc_first_key(&op);
     int64_t at = doc_i64(&op, name, -1);
     uint8_t kind = !strcmp(name, "insert") ? INSERTS : !strcmp(name, "update") ? UPDATES : REMOVES;
     if (at < 0 || (size_t)at >= n)
@@ -99,7 +99,7 @@ bool check_file_md5(struct check *c) {
 // Nobody comes to read through a view what they cannot read without it.
 bool check_view(struct check *c) {
   bool source = doc_has(c->body, "viewOn"), stages = doc_has(c->body, "pipeline");
-  if (source != stages && !strcmp(command_name(c->body), "collMod"))
+  if (source != stages && !strcmp(doc_first_key(c->body), "collMod"))
     return error_set(c->err, ERR_InvalidOptions,
                      "With access control a view is changed by both 'viewOn' and 'pipeline'");
   return !source || !may(c, c->resource, "find") || check_reading(c, c->body, "viewOn");

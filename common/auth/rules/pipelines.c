@@ -187,7 +187,7 @@ static bool check_stages(struct check *c, const bson_t *stages, const char *sour
     iter_doc(&s.stage, &it);
     if (bson_count_keys(&s.stage) != 1)
       return error_set(c->err, 40323, "A pipeline stage specification object must contain exactly one field.");
-    s.name = command_name(&s.stage);
+    s.name = doc_first_key(&s.stage);
     if (!doc_doc(&s.stage, s.name, &s.spec)) bson_init(&s.spec);
     if (!check_step(c, &s)) return false;
   }
@@ -203,7 +203,7 @@ static bool check_pipeline(struct check *c, const bson_t *spec, const char *from
   if (!doc_doc(spec, "pipeline", &stages)) bson_init(&stages);
   // A $lookup may put stages of its own in front.
   bool describes =
-      outermost && doc_doc(&stages, command_name(&stages), &first) && rule_of_stage(command_name(&first))->describes;
+      outermost && doc_doc(&stages, doc_first_key(&stages), &first) && rule_of_stage(doc_first_key(&first))->describes;
   return (!from || describes || need(c, source, "find")) && check_stages(c, &stages, source, outermost);
 }
 

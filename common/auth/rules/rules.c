@@ -73,8 +73,8 @@ static bool check_envelope(struct check *c) {
 static const char *resource_of(struct check *c, enum scope scope) {
   switch (scope) {
   case DATABASE: return namespace_resource(c, c->r->db);
-  case COLLECTION: return collection_resource(c, c->r->db, name_in(c, c->body, command_name(c->body), NULL));
-  case NAMESPACE: return namespace_resource(c, name_in(c, c->body, command_name(c->body), NULL));
+  case COLLECTION: return collection_resource(c, c->r->db, name_in(c, c->body, doc_first_key(c->body), NULL));
+  case NAMESPACE: return namespace_resource(c, name_in(c, c->body, doc_first_key(c->body), NULL));
   case SETTINGS: return "config.settings";
   default: return RESOURCE_CLUSTER;
   }
@@ -90,11 +90,11 @@ bool rule_check(struct check *c, const struct rule *rule) {
 // As much as the command itself takes.
 static bool check_explain(struct check *c) {
   const bson_t *command = ITER_DOC(&c->r->first);
-  const struct rule *rule = map_gets(c->rules, command_definition_of(command_name(command))->name);
+  const struct rule *rule = map_gets(c->rules, command_definition_of(doc_first_key(command))->name);
   if (!rule || !rule->actions ||
       (rule->scope != COLLECTION && rule->more != check_aggregate && rule->more != check_bulk_write))
     return error_set(c->err, rule ? ERR_IllegalOperation : ERR_CommandNotFound, "Cannot explain cmd: %s",
-                     command_name(command));
+                     doc_first_key(command));
   struct check inner = *c;
   inner.body = command;
   return rule_check(&inner, rule);
@@ -107,7 +107,7 @@ static bool check_apply_ops(struct check *c) {
   for (size_t i = 0; i < operations.n; i++) {
     const struct oplog_operation *o = &operations.items[i];
     if (!o->command) continue;
-    const struct command command = {.name = command_name(o->command)};
+    const struct command command = {.name = doc_first_key(o->command)};
     const struct message without_sequences = {.opcode = OP_MSG};
     struct request request = {.op = c->r->op,
                               .daemon = c->r->daemon,

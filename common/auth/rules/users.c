@@ -8,12 +8,11 @@
 // The action on the database of each of the command's roles and privileges; on admin for what lies in several.
 static bool need_for_each(struct check *c, const char *action) {
   struct names roles = {.arena = c->arena};
-  bson_t list, resource;
+  bson_t resource;
   if (!names_parse(&roles, c->body, "roles", "role", c->r->db, c->err)) return false;
   for (size_t i = 0; i < roles.n; i++)
     if (!need(c, resource_database(c->arena, roles.ids[i]), action)) return false;
-  if (!doc_doc(c->body, "privileges", &list)) return true;
-  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(c->body, "privileges"); bson_iter_next(&it);) {
     const bson_t *one = ITER_DOC(&it);
     const char *db = doc_doc(one, "resource", &resource) ? doc_str(&resource, "db", "") : "";
     if (!need(c, namespace_resource(c, *db ? db : "admin"), action)) return false;

@@ -286,10 +286,6 @@ static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_sc
   return reply_check(*reply, op->arena, err) || wait_name_timeout(op, err);
 }
 
-static const char *command_name(const bson_t *body) {
-  return doc_first_key(body);
-}
-
 // Returns the code with which a call has failed, or 0.
 static int32_t error_of_call(const struct traced_call *call, const char *name, bool ok, const bson_t *reply,
                              const struct error *err) {
@@ -316,7 +312,7 @@ static bool wrote_nothing(const char *name, const bson_t *body, const bson_t *re
 
 static void end_traced_call(struct traced_call *call, const bson_t *body, bool ok, const bson_t *reply,
                             const struct error *err) {
-  const char *name = command_name(body);
+  const char *name = doc_first_key(body);
   call->wrote_nothing = wrote_nothing(name, body, reply);
   traced_call_end(call, error_of_call(call, name, ok, reply, err), reply != NULL);
 }

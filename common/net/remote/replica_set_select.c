@@ -24,9 +24,7 @@ enum {
 };
 
 static bool tags_match(const struct member *m, const bson_t *wanted) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, wanted)) return false;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(wanted); bson_iter_next(&it);) {
     bson_value_t v;
     if (!m->tags || !doc_value(m->tags, bson_iter_key(&it), &v) || v.value_type != BSON_TYPE_UTF8 ||
         !BSON_ITER_HOLDS_UTF8(&it) || strcmp(v.value.v_utf8.str, bson_iter_utf8(&it, NULL)) != 0) {

@@ -5,6 +5,7 @@
 // buffers.h limits the memory of all connections together, and connection_client.c describes the client.
 #include "common/base/clock.h"
 #include "common/base/log_connections.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/server/connection.h"
@@ -491,19 +492,14 @@ static void refuse(struct connection *c, int32_t response_to, int32_t opcode, bo
   bson_destroy(&reply);
 }
 
-static bool is_one_of(const char *name, const char *const *names) {
-  while (*names && strcmp(name, *names) != 0) names++;
-  return *names != NULL;
-}
-
 // Returns true if the command is a ping or hello that needs no stored data (probe.h).
 static bool is_probe(const bson_t *body) {
   static const char *const commands[] = {"ping", "hello", "isMaster", "ismaster", NULL};
   static const char *const need_data[] = {"txnNumber", "speculativeAuthenticate", "saslSupportedMechs", NULL};
   bson_iter_t it;
-  if (!doc_first(body, &it) || !is_one_of(bson_iter_key(&it), commands)) return false;
+  if (!doc_first(body, &it) || !string_in_list(bson_iter_key(&it), commands)) return false;
   while (bson_iter_next(&it))
-    if (is_one_of(bson_iter_key(&it), need_data)) return false;
+    if (string_in_list(bson_iter_key(&it), need_data)) return false;
   return true;
 }
 

@@ -120,22 +120,16 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
 
 // [{id, spec}] of normalised specs, numbered from 1: _id's index is 0.
 static bool number_indexes(struct arena *a, const bson_t *specs, const bson_t **out, struct error *err) {
-  bson_t *list = arena_bson(a);
-  *out = list;
-  if (!specs) return true;
-  bson_iter_t it = doc_iter(specs);
-  uint32_t n = 0;
-  while (bson_iter_next(&it)) {
+  struct bson_array list = {.bson = arena_bson(a)};
+  *out = list.bson;
+  for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
     const bson_t *spec, *child = iter_child(a, &it);
     if (!strcmp(doc_str(child, "name", ""), "_id_")) continue;
     if (!index_spec_normalise(a, child, &spec, err)) return false;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n++, &key, text, sizeof text);
-    bson_t *entry = DOC_BEGIN(list, key);
-    BSON_APPEND_INT32(entry, "id", (int32_t)n);
+    bson_t *entry = BSON_ARRAY_BEGIN_DOC(&list);
+    BSON_APPEND_INT32(entry, "id", (int32_t)list.n);
     BSON_APPEND_DOCUMENT(entry, "spec", spec);
-    bson_append_document_end(list, entry);
+    bson_array_end_doc(&list, entry);
   }
   return true;
 }

@@ -13,14 +13,6 @@ enum {
   AT_ONCE = 1000,
 };
 
-static bson_value_t key_value(const uint8_t key[16]) {
-  bson_value_t v = {.value_type = BSON_TYPE_BINARY};
-  v.value.v_binary.subtype = BSON_SUBTYPE_UUID;
-  v.value.v_binary.data = (uint8_t *)key;
-  v.value.v_binary.data_len = 16;
-  return v;
-}
-
 bool done_key(const bson_t *body, uint8_t key[16]) {
   return doc_uuid(body, "clientOperationKey", key);
 }
@@ -30,7 +22,7 @@ bool done_before(struct node *n, struct arena *a, const bson_t *body, bson_t *re
   const bson_t *row;
   bson_t answer;
   if (!done_key(body, key)) return false;
-  bson_value_t id = key_value(key);
+  bson_value_t id = value_uuid(key);
   if (!local_find_id(n, a, DONE_NS, &id, &row)) return false;
   if (doc_doc(row, "reply", &answer)) bson_concat(reply, &answer);
   return true;

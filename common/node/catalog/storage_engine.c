@@ -15,9 +15,7 @@ static bool check_settings(const bson_iter_t *engine, struct error *err) {
 }
 
 bool storage_engine_check(const bson_t *holder, struct error *err) {
-  bson_t engines;
-  if (!doc_doc(holder, "storageEngine", &engines)) return true;
-  for (bson_iter_t it = doc_iter(&engines); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(holder, "storageEngine"); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!BSON_ITER_HOLDS_DOCUMENT(&it))
       return error_set(err, ERR_BadValue, "'storageEngine.%s' has to be an embedded document.", name);

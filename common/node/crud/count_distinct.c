@@ -1,4 +1,5 @@
 // The count and distinct commands.
+#include "common/bson/doc_array.h"
 #include "common/node/crud/crud.h"
 
 #include <string.h>
@@ -81,8 +82,7 @@ struct distinct {
   const struct collation *collation;
   struct arena *arena;
   struct map *seen; // encoded value -> anything
-  bson_t *values;
-  uint32_t n;
+  struct bson_array values;
   bool too_big;
 };
 
@@ -91,11 +91,8 @@ static bool add_value(struct distinct *d, const bson_value_t *v) {
   key_append_by(d->collation, &key, v, false);
   if (map_get(d->seen, key.data, key.len)) return true;
   map_put(d->seen, key.data, key.len, d);
-  char text[16];
-  const char *name;
-  bson_uint32_to_string(d->n++, &name, text, sizeof text);
-  doc_append_value(d->values, name, v);
-  d->too_big = d->values->len > DOC_MAX_BYTES - 1024;
+  bson_array_add_value(&d->values, *v);
+  d->too_big = d->values.bson->len > DOC_MAX_BYTES - 1024;
   return !d->too_big;
 }
 
@@ -113,8 +110,10 @@ static bool add_reached(void *ctx, const bson_value_t *v) {
 }
 
 bool distinct_values(struct operation *op, struct reading *x, const char *key, bson_t *values, struct error *err) {
-  struct distinct d = {
-      .collation = x->query.options.collation, .arena = op->arena, .seen = map_in_arena(op->arena), .values = values};
+  struct distinct d = {.collation = x->query.options.collation,
+                       .arena = op->arena,
+                       .seen = map_in_arena(op->arena),
+                       .values.bson = values};
   for (;;) {
     const bson_t *doc;
     if (!reading_next(op, x, &doc, err)) return false;

@@ -18,9 +18,8 @@ struct progress {
 static const bson_t *batch_body(struct arena *a, const struct bulk *b, size_t from, size_t n, const char *coll) {
   static const char *const shared[] = {"ordered", "bypassDocumentValidation"};
   enum write_kind kind = b->ops[from].kind;
-  bson_t *body = arena_bson(a);
   bson_iter_t it;
-  bson_append_utf8(body, write_command_name(kind), -1, coll, -1);
+  bson_t *body = doc_of_str(a, write_command_name(kind), coll);
   BSON_APPEND_INT32(body, "stmtId", (int32_t)from);
   bson_concat(body, b->ns_options[b->ops[from].ns]);
   for (size_t i = 0; i < sizeof shared / sizeof *shared; i++) doc_append_field(body, NULL, b->r->body, shared[i]);

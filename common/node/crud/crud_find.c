@@ -1,4 +1,5 @@
 // The find command.
+#include "common/base/string_list.h"
 #include "common/node/crud/crud.h"
 
 #include <string.h>
@@ -190,13 +191,6 @@ bool find_open(struct request *r, struct arena *a, const bson_t *command, const 
   return true;
 }
 
-static bool gets_sort_key(const struct find *f, const char *field) {
-  for (const char **name = f->sort_key_fields; *name; name++) {
-    if (!strcmp(*name, field)) return true;
-  }
-  return false;
-}
-
 // The sort key takes the place of a field of that name, else it comes at the end.
 static const bson_t *with_sort_keys(const struct find *f, const bson_t *original, const bson_t *shaped) {
   bson_t *key = arena_bson(f->scratch), *out = arena_bson(f->scratch);
@@ -206,7 +200,7 @@ static const bson_t *with_sort_keys(const struct find *f, const bson_t *original
   else if (near_distance(match_near(f->reading.query.match), f->scratch, original, &distance, NULL))
     BSON_APPEND_DOUBLE(key, "0", distance);
   for (bson_iter_t it = doc_iter(shaped); bson_iter_next(&it);) {
-    if (gets_sort_key(f, bson_iter_key(&it)))
+    if (string_in_list(bson_iter_key(&it), f->sort_key_fields))
       BSON_APPEND_ARRAY(out, bson_iter_key(&it), key);
     else
       doc_append_iter(out, NULL, &it);

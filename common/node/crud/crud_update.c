@@ -1,4 +1,5 @@
 // The update command.
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
@@ -10,18 +11,14 @@
 
 struct update_totals {
   int32_t n, modified;
-  bson_t *upserted; // array of {index, _id}
-  uint32_t n_upserted;
+  struct bson_array upserted; // of {index, _id}
 };
 
 static void add_upserted(struct update_totals *t, size_t i, const bson_value_t *id) {
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(t->n_upserted++, &key, text, sizeof text);
-  bson_t *doc = DOC_BEGIN(t->upserted, key);
+  bson_t *doc = BSON_ARRAY_BEGIN_DOC(&t->upserted);
   BSON_APPEND_INT32(doc, "index", (int32_t)i);
   doc_append_value(doc, "_id", id);
-  bson_append_document_end(t->upserted, doc);
+  bson_array_end_doc(&t->upserted, doc);
 }
 
 // A statement that was executed before answers what it answered then.
@@ -78,10 +75,10 @@ bool update_run(struct request *r, bson_t *reply, struct error *err) {
   }
   if (virtual_is_own(request_node(r), r->ns)) return own_update(r, &specs, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
-  struct update_totals t = {.upserted = arena_bson(r->op->arena)};
+  struct update_totals t = {.upserted.bson = arena_bson(r->op->arena)};
   if (!batch_begin(b, r, r->ns, err) || !update_all(b, &specs, &t, err) || !batch_commit(b, err)) return false;
   BSON_APPEND_INT32(reply, "n", t.n);
-  if (t.n_upserted) BSON_APPEND_ARRAY(reply, "upserted", t.upserted);
+  if (t.upserted.n) BSON_APPEND_ARRAY(reply, "upserted", t.upserted.bson);
   BSON_APPEND_INT32(reply, "nModified", t.modified);
   batch_reply(b, reply);
   return true;

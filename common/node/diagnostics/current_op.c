@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/profiling/current_op.h"
 #include "common/node/commands.h"
 #include "common/service/profiling/client.h"
@@ -12,21 +13,13 @@
 
 struct listing {
   struct node *node;
-  bson_t *array;
-  uint32_t n;
+  struct bson_array array;
 };
-
-static const char *next_key(struct listing *l, char text[16]) {
-  const char *key;
-  bson_uint32_to_string(l->n++, &key, text, 16);
-  return key;
-}
 
 static bool append_cursor(void *ctx, const struct cursor *c) {
   struct listing *l = ctx;
-  char text[16];
   if (c->user) return true;
-  bson_t *doc = DOC_BEGIN(l->array, next_key(l, text)); // the macro would evaluate the key twice
+  bson_t *doc = BSON_ARRAY_BEGIN_DOC(&l->array);
   BSON_APPEND_UTF8(doc, "type", "idleCursor");
   BSON_APPEND_UTF8(doc, "host", l->node->host_port);
   BSON_APPEND_UTF8(doc, "ns", c->ns);
@@ -41,23 +34,22 @@ static bool append_cursor(void *ctx, const struct cursor *c) {
   BSON_APPEND_BOOL(cursor, "awaitData", c->awaits);
   client_show_command(cursor, "originatingCommand", c->command);
   bson_append_document_end(doc, cursor);
-  bson_append_document_end(l->array, doc);
+  bson_array_end_doc(&l->array, doc);
   return true;
 }
 
 // By MongoDB's name for its thread, which scripts look for through a router.
 static void append_fsync_lock(struct listing *l) {
-  char text[16];
-  BCON_APPEND(l->array, next_key(l, text), "{", "type", "op", "host", BCON_UTF8(l->node->host_port), "desc",
-              "fsyncLockWorker", "active", BCON_BOOL(true), "op", "none", "lockCount",
+  BCON_APPEND(l->array.bson, bson_array_next_key(&l->array), "{", "type", "op", "host", BCON_UTF8(l->node->host_port),
+              "desc", "fsyncLockWorker", "active", BCON_BOOL(true), "op", "none", "lockCount",
               BCON_INT64(l->node->own->fsync_locks), "}");
 }
 
 static void append_rows(struct node *n, const struct current_ops_wanted *w, bson_t *array) {
-  struct listing l = {.node = n, .array = array};
-  current_op_append(n->loop, n->host_port, w->internal, transaction_describe, array, &l.n);
+  struct listing l = {.node = n, .array.bson = array};
+  current_op_append(n->loop, n->host_port, w->internal, transaction_describe, array, &l.array.n);
   if (n->own->fsync_locks) append_fsync_lock(&l);
-  if (w->idle_sessions) transactions_append_idle(n, array, &l.n);
+  if (w->idle_sessions) transactions_append_idle(n, array, &l.array.n);
   if (w->idle_cursors) cursors_each(n, append_cursor, &l);
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/hex.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/node/catalog/virtual.h"
@@ -73,10 +74,6 @@ static bool add_collection(void *ctx, struct collection *c) {
   return true;
 }
 
-static int by_name(const void *a, const void *b) {
-  return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static bool choose(struct hashed *h, struct error *err) {
   struct node *n = request_node(h->r);
   for (bson_iter_t it = doc_children(h->r->body, "collections"); bson_iter_next(&it);) {
@@ -86,7 +83,7 @@ static bool choose(struct hashed *h, struct error *err) {
   }
   store_each_collection(n->store, add_collection, h);
   if (virtual_count(n, arena_printf(h->r->op->arena, "%s.system.views", h->r->db))) (void)add_name(h, "system.views");
-  if (h->n) qsort(h->names, h->n, sizeof *h->names, by_name);
+  if (h->n) qsort(h->names, h->n, sizeof *h->names, string_list_compare);
   return true;
 }
 

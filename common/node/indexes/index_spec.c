@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/memory_budget.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
@@ -16,13 +17,6 @@
 enum { MAX_KEY_FIELDS = 32 };
 
 static const char *const refused_kinds[] = {"geoHaystack", "columnstore", NULL};
-static bool listed(const char *const *list, const char *word) {
-  for (size_t i = 0; list[i]; i++) {
-    if (!strcmp(list[i], word)) return true;
-  }
-  return false;
-}
-
 const char *index_name_of(struct arena *a, const bson_t *key) {
   const char *name = "";
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
@@ -57,7 +51,7 @@ static bool check_path(const char *path, struct error *err) {
 
 static bool check_word(const char *word, struct error *err) {
   if (*word && index_type_named(word)) return true;
-  if (listed(refused_kinds, word))
+  if (string_in_list(word, refused_kinds))
     return error_set(err, ERR_CannotCreateIndex, "indexes of type '%s' are not supported", word);
   return error_set(err, ERR_CannotCreateIndex, "Unknown index plugin '%s'", word);
 }
@@ -196,7 +190,7 @@ static bool take_option(struct arena *a, const struct index_type *type, const bs
     return error_set(err, ERR_TypeMismatch, "The field '%s' has value %s, which is not convertible to %s", name,
                      value_text(a, bson_iter_value(&at)), type_texts[o->type]);
   }
-  if (o->use == REFUSED && type->options && listed(type->options, name)) return true; // its own business
+  if (o->use == REFUSED && type->options && string_in_list(name, type->options)) return true; // its own business
   if (!strcmp(name, "wildcardProjection"))
     return error_set(err, ERR_BadValue, "The field 'wildcardProjection' is only allowed in 'wildcard' indexes");
   if (o->use == REFUSED) return error_set(err, ERR_CannotCreateIndex, "index option '%s' is not supported", name);
@@ -227,8 +221,7 @@ static bool check_id_index(struct arena *a, const bson_t *spec, const bson_t *ke
   int64_t direction = alone ? iter_i64(&it) : 0;
   for (bson_iter_init(&it, spec); (direction == 1 || direction == -1) && bson_iter_next(&it);) {
     const char *option = bson_iter_key(&it);
-    if (!strcmp(option, "key") || !strcmp(option, "name") || !strcmp(option, "v") || !strcmp(option, "ns") ||
-        !strcmp(option, "collation") ||
+    if (STRING_IS_ONE_OF(option, "key", "name", "v", "ns", "collation") ||
         (doc_bool(spec, "clustered", false) && (!strcmp(option, "clustered") || !strcmp(option, "unique"))))
       continue;
     return error_set(err, ERR_InvalidIndexSpecificationOption,

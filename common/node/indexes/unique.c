@@ -88,8 +88,7 @@ static void try_value(struct value_search *s, const bson_value_t *v) {
 static void try_reached(void *search, const bson_value_t *v) {
   try_value(search, v);
   if (v->value_type != BSON_TYPE_ARRAY) return;
-  const bson_t *array = VALUE_DOC(v);
-  for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
 }
 
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,

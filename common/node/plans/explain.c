@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/hash.h"
 #include "common/service/profiling/query_stats.h"
 #include "common/service/aggregation/spill_files.h"
@@ -317,23 +318,16 @@ static void append_query_part(struct explaining *x, bson_t *out) {
 
 // What the plan does not answer follows as the pipeline's own stages.
 static void append_stages(struct explaining *x, const bson_t *rest) {
-  bson_t stages;
-  uint32_t n = 1;
-  BSON_APPEND_ARRAY_BEGIN(x->reply, "stages", &stages);
-  bson_t *one = DOC_BEGIN(&stages, "0");
+  struct bson_array stages = BSON_ARRAY_BEGIN(x->reply, "stages");
+  bson_t *one = BSON_ARRAY_BEGIN_DOC(&stages);
   bson_t *cursor = DOC_BEGIN(one, "$cursor");
   append_query_part(x, cursor);
   bson_append_document_end(one, cursor);
   if (x->execute) BSON_APPEND_INT64(one, "nReturned", x->tree.returned);
   if (x->execute) BSON_APPEND_INT64(one, "executionTimeMillisEstimate", x->millis);
-  bson_append_document_end(&stages, one);
-  for (bson_iter_t it = doc_iter(rest); bson_iter_next(&it);) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n++, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT(&stages, key, iter_child(x->arena, &it));
-  }
-  bson_append_array_end(x->reply, &stages);
+  bson_array_end_doc(&stages, one);
+  for (bson_iter_t it = doc_iter(rest); bson_iter_next(&it);) bson_array_add(&stages, iter_child(x->arena, &it));
+  bson_array_end(x->reply, &stages);
 }
 
 static bool explain_aggregate(struct explaining *x, struct error *err) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/internal.h"
 #include "common/query/geo/near.h"
 #include "common/query/match/match.h"
@@ -113,15 +114,12 @@ static bool exact_field(const struct plan *p, const char *path) {
   return false;
 }
 
-static void keep_residual(struct arena *a, const struct plan *p, const bson_t *part, bson_t *kept, uint32_t *n) {
+static void keep_residual(struct arena *a, const struct plan *p, const bson_t *part, struct bson_array *kept) {
   for (bson_iter_t it = doc_iter(part); bson_iter_next(&it);) {
     if (exact_field(p, bson_iter_key(&it))) continue;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((*n)++, &key, text, sizeof text);
-    bson_t *one = DOC_BEGIN(kept, key);
+    bson_t *one = BSON_ARRAY_BEGIN_DOC(kept);
     doc_append_iter(one, NULL, &it);
-    bson_append_document_end(kept, one);
+    bson_array_end_doc(kept, one);
   }
 }
 
@@ -134,25 +132,21 @@ static bool branches_say_all(const struct query *q, const struct plan *p) {
 
 // What the index leaves of the filter, as match_describe() writes it; {} when nothing is left.
 static const bson_t *plan_residual(struct arena *a, const struct query *q, const struct plan *p) {
-  bson_t *all = arena_bson(a), *kept = arena_bson(a), *out = arena_bson(a);
+  bson_t *all = arena_bson(a), *out = arena_bson(a);
   match_describe(q->match, all);
   if (branches_say_all(q, p)) return out;
   if (!p->index_name) return all;
   if (p->covers_filter || p->keys.filter.whole) return out;
   bson_iter_t it;
-  uint32_t n = 0;
+  struct bson_array kept = {.bson = arena_bson(a)};
   if (bson_iter_init_find(&it, all, "$and") && BSON_ITER_HOLDS_ARRAY(&it)) {
     for (bson_iter_t part = iter_children(&it); bson_iter_next(&part);)
-      keep_residual(a, p, iter_child(a, &part), kept, &n);
+      keep_residual(a, p, iter_child(a, &part), &kept);
   } else {
-    keep_residual(a, p, all, kept, &n);
+    keep_residual(a, p, all, &kept);
   }
-  if (n == 1) {
-    bson_iter_init(&it, kept);
-    bson_iter_next(&it);
-    return iter_child(a, &it);
-  }
-  if (n) BSON_APPEND_ARRAY(out, "$and", kept);
+  if (kept.n == 1 && doc_first(kept.bson, &it)) return iter_child(a, &it);
+  if (kept.n) BSON_APPEND_ARRAY(out, "$and", kept.bson);
   return out;
 }
 
@@ -356,11 +350,8 @@ static void append_specific(struct arena *a, const struct plan_tree *t, enum sta
 static void append_stage(struct arena *a, const struct plan_tree *t, size_t i, bson_t *out);
 
 static void append_branches(struct arena *a, const struct plan_tree *t, bson_t *out) {
-  bson_t list;
-  BSON_APPEND_ARRAY_BEGIN(out, "inputStages", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "inputStages");
   for (size_t i = 0; i < t->plan->n_branches; i++) {
-    char text[16];
-    const char *key;
     struct exec_counters own = {0};
     struct plan_tree one = {.query = t->query, .plan = &t->plan->branches[i], .n = 1};
     one.stages[0] = one.plan->empty ? STAGE_EOF : STAGE_IXSCAN;
@@ -370,12 +361,11 @@ static void append_branches(struct arena *a, const struct plan_tree *t, bson_t *
           .keys = s->keys, .seeks = s->seeks, .scanned_rows = s->rows - s->unfit, .scans = s, .ended = s->ended};
       one.counters = &own;
     }
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_t *stage = DOC_BEGIN(&list, key);
+    bson_t *stage = BSON_ARRAY_BEGIN_DOC(&list);
     append_stage(a, &one, 0, stage);
-    bson_append_document_end(&list, stage);
+    bson_array_end_doc(&list, stage);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 static void append_stage(struct arena *a, const struct plan_tree *t, size_t i, bson_t *out) {

@@ -2,6 +2,7 @@
 //
 // Its topologyVersion changes whenever what it says about the set does: role, primary, configuration. That is compared
 // every 100 ms, at every change of role and at every hello, so the version that is answered fits what is answered.
+#include "common/bson/doc_array.h"
 #include "common/net/loop/trace_notices.h"
 #include "common/node/commands.h"
 
@@ -21,19 +22,15 @@ enum { MAX_WIRE_VERSION = 25, SESSION_TIMEOUT_MINUTES = 30, CONFIG_SERVER_MODE =
 static void negotiate_compression(struct request *r, bson_t *reply) {
   bson_iter_t it;
   if (!doc_get(r->body, "compression", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) return;
-  bson_t *common = arena_bson(r->op->arena);
-  uint32_t n = 0;
+  struct bson_array common = {.bson = arena_bson(r->op->arena)};
   for (bson_iter_t name = iter_children(&it); bson_iter_next(&name);) {
     if (!BSON_ITER_HOLDS_UTF8(&name)) continue;
     enum compressor c = compressor_by_name(bson_iter_utf8(&name, NULL));
     if (c == COMPRESSOR_NONE) continue;
-    if (n == 0 && r->conn) connection_set_compressor(r->conn, c);
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n++, &key, text, sizeof text);
-    BSON_APPEND_UTF8(common, key, bson_iter_utf8(&name, NULL));
+    if (common.n == 0 && r->conn) connection_set_compressor(r->conn, c);
+    bson_array_add_str(&common, bson_iter_utf8(&name, NULL));
   }
-  if (n) BSON_APPEND_ARRAY(reply, "compression", common);
+  if (common.n) BSON_APPEND_ARRAY(reply, "compression", common.bson);
 }
 
 // A client that speaks the old command reads `ismaster`.

@@ -15,9 +15,8 @@ static bool check_cluster_default(struct operation *op, struct node *n, const bs
   struct replica_set *config =
       replica_set_watch(n->loop, n->remotes, doc_str(identity, "configsvrConnectionString", ""), err);
   if (!config) return false;
-  bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
-  BSON_APPEND_INT32(body, "getDefaultRWConcern", 1);
+  bson_t *body = doc_of_int32(op->arena, "getDefaultRWConcern", 1);
   bool ok = replica_set_call_primary(op, config, "admin", body, ASK_MS, true, &reply, err);
   replica_set_unwatch(config);
   if (!ok) return error_prefix(err, "Failed to read the cluster's default write concern");

@@ -427,19 +427,16 @@ bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err) {
   if (!doc_get(r->body, "cursors", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) {
     return error_set(err, ERR_BadValue, "Field 'cursors' must be an array of cursor ids");
   }
-  bson_t *killed = arena_bson(r->op->arena), *missing = arena_bson(r->op->arena), *none = arena_bson(r->op->arena);
-  uint32_t n_killed = 0, n_missing = 0;
+  struct bson_array killed = {.bson = arena_bson(r->op->arena)}, missing = {.bson = arena_bson(r->op->arena)};
+  bson_t *none = arena_bson(r->op->arena);
   for (bson_iter_t id = iter_children(&it); bson_iter_next(&id);) {
     int64_t value = iter_i64(&id);
     struct cursor *c = map_get(n->cursors->by_id, &value, sizeof value);
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(c ? n_killed++ : n_missing++, &key, text, sizeof text);
-    BSON_APPEND_INT64(c ? killed : missing, key, value);
+    bson_array_add_value(c ? &killed : &missing, value_int64(value));
     if (c) kill_cursor(n, c, ERR_CursorNotFound);
   }
-  BSON_APPEND_ARRAY(reply, "cursorsKilled", killed);
-  BSON_APPEND_ARRAY(reply, "cursorsNotFound", missing);
+  BSON_APPEND_ARRAY(reply, "cursorsKilled", killed.bson);
+  BSON_APPEND_ARRAY(reply, "cursorsNotFound", missing.bson);
   BSON_APPEND_ARRAY(reply, "cursorsAlive", none);
   BSON_APPEND_ARRAY(reply, "cursorsUnknown", none);
   return true;

@@ -26,10 +26,6 @@ static struct shown shown_by(const bson_t *command) {
                         doc_bool(command, "showAuthenticationRestrictions", false)};
 }
 
-static void copy_field(const bson_t *from, const char *field, bson_t *to) {
-  doc_append_field(to, NULL, from, field);
-}
-
 static void list_of(const bson_t *doc, const char *field, bson_t *view) {
   if (!doc_doc(doc, field, view)) bson_init(view);
 }
@@ -44,10 +40,10 @@ static const bson_t *describe_user(struct operation *op, struct node *n, struct 
   bson_t *out = arena_bson(a), list;
   struct bson_array mechanisms = {.bson = arena_bson(a)};
   BSON_APPEND_UTF8(out, "_id", id);
-  copy_field(stored, "userId", out);
+  doc_append_field(out, NULL, stored, "userId");
   id_append(id, "user", out);
-  if (shown.credentials) copy_field(stored, "credentials", out);
-  if (shown.custom_data) copy_field(stored, "customData", out);
+  if (shown.credentials) doc_append_field(out, NULL, stored, "credentials");
+  if (shown.custom_data) doc_append_field(out, NULL, stored, "customData");
   directory_roles_of(stored, &roles);
   names_append_roles(&roles, NULL, out, "roles");
   list_of(stored, "credentials", &list);
@@ -73,14 +69,14 @@ static const bson_t *describe_role(struct operation *op, struct node *n, struct 
   names_add(&itself, id);
   directory_roles_of(stored, &roles);
   struct inheritance all = directory_inherit(op, n, &itself);
-  copy_field(stored, "_id", out);
+  doc_append_field(out, NULL, stored, "_id");
   id_append(id, "role", out);
   BSON_APPEND_BOOL(out, "isBuiltin", builtin);
   names_append_roles(&roles, NULL, out, "roles");
   names_append_roles(&all.roles, &itself, out, "inheritedRoles");
   if (shown.privileges) {
     if (builtin) privileges_append(op, all.privileges, out, "privileges");
-    copy_field(stored, "privileges", out);
+    doc_append_field(out, NULL, stored, "privileges");
     privileges_append(op, all.privileges, out, "inheritedPrivileges");
   }
   if (!shown.restrictions) return out;

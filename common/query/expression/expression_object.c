@@ -295,18 +295,11 @@ static bool call_binary_size(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-static void add_distinct_value(struct bson_array *to, const bson_value_t *v) {
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(to->n++, &key, text, sizeof text);
-  doc_append_value(to->bson, key, v);
-}
-
 static bool add_reached(void *values, const bson_value_t *v) {
   bson_iter_t it;
-  if (v && !value_is_array(v)) add_distinct_value(values, v);
+  if (v && !value_is_array(v)) bson_array_add_value(values, *v);
   for (bool more = v && value_is_array(v) && value_iter(v, &it); more && bson_iter_next(&it);)
-    add_distinct_value(values, bson_iter_value(&it));
+    bson_array_add_value(values, *bson_iter_value(&it));
   return true;
 }
 

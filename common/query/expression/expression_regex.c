@@ -1,6 +1,7 @@
 // $regexMatch, $regexFind, $regexFindAll and $replaceOne, $replaceAll.
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/regex.h"
 
@@ -85,22 +86,20 @@ static bool call_regex_match(const struct expr_call *c, bson_value_t *out) {
 
 // {match, idx (in characters), captures} of the last search.
 static bson_value_t describe_match(struct arena *a, struct regex *regex, const char *text, int64_t characters) {
-  bson_t *doc = arena_bson(a), captures;
+  bson_t *doc = arena_bson(a);
   size_t from, to;
   regex_group(regex, 0, &from, &to);
   bson_append_utf8(doc, "match", -1, text + from, (int)(to - from));
   bson_append_int32(doc, "idx", -1, (int32_t)characters);
-  bson_append_array_begin(doc, "captures", -1, &captures);
+  struct bson_array captures = BSON_ARRAY_BEGIN(doc, "captures");
   for (size_t i = 1; i <= regex_group_count(regex); i++) {
-    char buf[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)(i - 1), &key, buf, sizeof buf);
+    const char *key = bson_array_next_key(&captures);
     if (regex_group(regex, i, &from, &to))
-      bson_append_utf8(&captures, key, -1, text + from, (int)(to - from));
+      bson_append_utf8(captures.bson, key, -1, text + from, (int)(to - from));
     else
-      bson_append_null(&captures, key, -1);
+      bson_append_null(captures.bson, key, -1);
   }
-  bson_append_array_end(doc, &captures);
+  bson_array_end(doc, &captures);
   return value_doc(doc);
 }
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/base/map.h"
+#include "common/base/arena_map.h"
 #include "common/base/memory.h"
 #include "common/bson/array_key.h"
 #include "common/bson/writer.h"
@@ -161,10 +161,6 @@ bson_value_t *array_elements(struct arena *a, const bson_value_t *array, size_t 
 
 // --- documents under construction ---
 
-static void free_places(void *map) {
-  map_free(map, NULL);
-}
-
 void object_begin(struct object_builder *b, struct evaluation *v) {
   *b = (struct object_builder){.v = v};
 }
@@ -196,8 +192,7 @@ void object_set(struct object_builder *b, const char *name, const bson_value_t *
   if (b->places) {
     remember_place(b, b->n - 1);
   } else if (b->n == FEW) {
-    b->places = map_new();
-    arena_on_free(b->v->scratch, free_places, b->places);
+    b->places = map_in_arena(b->v->scratch);
     for (size_t i = 0; i < b->n; i++) remember_place(b, i);
   }
 }

@@ -30,16 +30,11 @@ static bool read_place(const bson_value_t *v, struct lnglat *out, struct error *
           error_set(err, ERR_BadValue, "Longitude/latitude is out of bounds, lng: %g lat: %g", out->lng, out->lat));
 }
 
-static size_t count_elements(const bson_value_t *array) {
-  size_t n = value_count(array);
-  return n;
-}
-
 static bool read_places(struct arena *a, const bson_value_t *v, const char *what, struct lnglat **out, size_t *n,
                         struct error *err) {
   *n = 0;
   if (!value_is_array(v)) return error_set(err, ERR_BadValue, "%s coordinates must be an array", what);
-  *out = arena_alloc(a, count_elements(v) * sizeof **out);
+  *out = arena_alloc(a, value_count(v) * sizeof **out);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!read_place(bson_iter_value(&it), &(*out)[(*n)++], err)) return false;
   }
@@ -90,7 +85,7 @@ static bool read_ring(struct reader *r, const bson_value_t *v, struct sphere_rin
 
 static bool read_polygon(struct reader *r, const bson_value_t *v) {
   if (!value_is_array(v)) return error_set(r->err, ERR_BadValue, "Polygon coordinates must be an array");
-  size_t n = 0, most = count_elements(v);
+  size_t n = 0, most = value_count(v);
   struct sphere_ring *rings = arena_alloc(r->arena, most * sizeof *rings);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!read_ring(r, bson_iter_value(&it), &rings[n++])) return false;
@@ -230,7 +225,7 @@ bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out
   if (!holds_fields(v)) return error_set(err, ERR_BadValue, "Point must be an array or object");
   if (!geometry_check_complexity(v, err) || !read_either(a, v, out, err)) return false;
   if (out->kind != GEOMETRY_POINT) return error_set(err, ERR_BadValue, "Expected geojson geometry with type Point");
-  size_t n = out->flat ? count_elements(v) : 2;
+  size_t n = out->flat ? value_count(v) : 2;
   if (n == 2) return true;
   if (n > 3 || !more) return error_set(err, ERR_BadValue, "Point must only contain two numeric elements");
   bson_iter_t it = value_elements(v);
@@ -266,7 +261,7 @@ static bool ask_box(struct arena *a, const bson_value_t *v, struct geometry *out
 
 static bool ask_polygon(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
   out->kind = GEOMETRY_POLYGON;
-  out->corners = arena_alloc(a, count_elements(v) * sizeof *out->corners);
+  out->corners = arena_alloc(a, value_count(v) * sizeof *out->corners);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!read_position(bson_iter_value(&it), &out->corners[out->n++], err)) return false;
   }

@@ -52,7 +52,7 @@ static int by_path(const void *a, const void *b) {
 
 // Those that are given, and 1 for the other fields of the key; by name.
 static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
-  bson_t key, given, *all = arena_bson(a);
+  bson_t given, *all = arena_bson(a);
   bson_value_t one = value_int32(1);
   const char *word = doc_str(spec, "weights", NULL);
   if (word && strcmp(word, "$**") != 0)
@@ -62,12 +62,10 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
   for (bson_iter_t it = doc_iter(&given); bson_iter_next(&it);) {
     if (!add_weight(all, bson_iter_key(&it), bson_iter_value(&it), err)) return false;
   }
-  if (doc_doc(spec, "key", &key)) {
-    for (bson_iter_t it = doc_iter(&key); bson_iter_next(&it);) {
-      const char *path = bson_iter_key(&it);
-      if (BSON_ITER_HOLDS_UTF8(&it) && strcmp(path, "_fts") != 0 && !doc_has(all, path))
-        doc_append_value(all, path, &one);
-    }
+  for (bson_iter_t it = doc_children(spec, "key"); bson_iter_next(&it);) {
+    const char *path = bson_iter_key(&it);
+    if (BSON_ITER_HOLDS_UTF8(&it) && strcmp(path, "_fts") != 0 && !doc_has(all, path))
+      doc_append_value(all, path, &one);
   }
   size_t n = 0;
   struct weight *weights = arena_alloc(a, bson_count_keys(all) * sizeof *weights);

@@ -385,9 +385,8 @@ static bool build(struct arena *a, const struct match *m, const struct bounds_in
   int *directions = arena_alloc(a, out->n_fields * sizeof *directions);
   const char **kinds = arena_alloc(a, out->n_fields * sizeof *kinds);
   const char **paths = arena_alloc(a, out->n_fields * sizeof *paths);
-  bson_iter_t it;
   size_t i = 0;
-  if (!bson_iter_init(&it, pattern)) return false;
+  bson_iter_t it = doc_iter(pattern);
   for (; bson_iter_next(&it); i++) {
     paths[i] = arena_strdup(a, bson_iter_key(&it));
     // The stored keys truncate a direction in the same way, so -0.5 is ascending (common/bson/index_keys.c).

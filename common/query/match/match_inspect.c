@@ -122,36 +122,23 @@ bool match_sort(struct match_node *n, struct error *err) {
 }
 
 static void describe_list(const struct match_node *n, const char *name, bson_t *out) {
-  bson_t array;
-  bson_append_array_begin(out, name, -1, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(out, name);
   for (size_t i = 0; i < n->n; i++) {
-    char key[16];
-    const char *k;
-    bson_uint32_to_string((uint32_t)i, &k, key, sizeof key);
-    bson_t *child = DOC_BEGIN(&array, k);
+    bson_t *child = BSON_ARRAY_BEGIN_DOC(&array);
     match_describe_node(n->children[i], child);
-    bson_append_document_end(&array, child);
+    bson_array_end_doc(&array, child);
   }
-  bson_append_array_end(out, &array);
-}
-
-static void append_position(bson_t *array, uint32_t i, uint32_t position) {
-  char key[16];
-  const char *k;
-  bson_uint32_to_string(i, &k, key, sizeof key);
-  bson_append_int32(array, k, -1, (int32_t)position);
+  bson_array_end(out, &array);
 }
 
 // A mask can have more bits than a reply has room for. The list then ends as soon as it is too large to be sent.
 static void append_positions(const struct match_node *n, bson_t *out) {
-  bson_t array;
-  uint32_t count = 0;
-  bson_append_array_begin(out, n->name, -1, &array);
-  for (; count < n->bits.n; count++) append_position(&array, count, n->bits.positions[count]);
-  for (uint32_t i = 0; i / 8 < n->bits.mask_len && array.len <= DOC_MAX_BYTES; i++) {
-    if (n->bits.mask[i / 8] >> i % 8 & 1) append_position(&array, count++, i);
+  struct bson_array array = BSON_ARRAY_BEGIN(out, n->name);
+  for (size_t i = 0; i < n->bits.n; i++) bson_array_add_value(&array, value_int32((int32_t)n->bits.positions[i]));
+  for (uint32_t i = 0; i / 8 < n->bits.mask_len && array.bson->len <= DOC_MAX_BYTES; i++) {
+    if (n->bits.mask[i / 8] >> i % 8 & 1) bson_array_add_value(&array, value_int32((int32_t)i));
   }
-  bson_append_array_end(out, &array);
+  bson_array_end(out, &array);
 }
 
 static void append_types(const struct match_node *n, bson_t *out) {

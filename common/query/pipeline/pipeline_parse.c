@@ -90,9 +90,7 @@ struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t 
   p.pipeline = pipe;
   if (bson_count_keys(stages) > (p.is_part ? MAX_PART_STAGES : PIPELINE_MAX_STAGES))
     return error_null(p.err, 7749501, "Pipeline length must be no longer than %d stages.", PIPELINE_MAX_STAGES);
-  bson_iter_t it;
-  if (!bson_iter_init(&it, stages)) return pipe;
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     if (!add_element(&p, bson_iter_value(&it))) return NULL;
   }
   pipeline_join_neighbours(pipe);

@@ -160,10 +160,6 @@ static void add_cursor(bson_t *to, const bson_t *command) {
   bson_append_document_end(to, cursor);
 }
 
-static const char *name_of(const bson_t *command) {
-  return doc_first_key(command);
-}
-
 static bool explain_on_view(struct arena *a, const bson_t *command, const bson_t *explained,
                             const struct resolved_view *v, const bson_t **out, struct error *err) {
   const bson_t *aggregate;
@@ -178,7 +174,7 @@ static bool explain_on_view(struct arena *a, const bson_t *command, const bson_t
 
 bool view_command(struct arena *a, const bson_t *command, const struct resolved_view *v, const bson_t **out,
                   struct error *err) {
-  const char *name = name_of(command);
+  const char *name = doc_first_key(command);
   bson_t explained;
   if (!strcmp(name, "explain") && doc_doc(command, name, &explained))
     return explain_on_view(a, command, &explained, v, out, err);
@@ -239,7 +235,7 @@ static bool only_document(const bson_t *reply, bson_t *doc) {
 }
 
 void view_reply(const bson_t *command, const char *view, const bson_t *aggregated, bson_t *reply) {
-  const char *name = name_of(command);
+  const char *name = doc_first_key(command);
   bson_t doc, values = BSON_INITIALIZER;
   bool any = only_document(aggregated, &doc);
   if (!strcmp(name, "count")) {

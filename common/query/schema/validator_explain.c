@@ -4,6 +4,7 @@
 // Under $not and $nor the question is turned round: which clauses hold that should not.
 #include <stdlib.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc_array.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/schema/schema_internal.h"
@@ -151,10 +152,6 @@ static void append_values(struct explanation *e, const struct considered *c, bso
   bson_array_end(out, &list);
 }
 
-static int by_text(const void *a, const void *b) {
-  return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 // Under `one` a single name, under `several` the list of them, in order.
 static void append_types(const char *one, const char *several, uint32_t types, bson_t *out) {
   const char *names[32];
@@ -167,7 +164,7 @@ static void append_types(const char *one, const char *several, uint32_t types, b
     BSON_APPEND_UTF8(out, one, names[0]);
     return;
   }
-  qsort(names, n, sizeof *names, by_text);
+  qsort(names, n, sizeof *names, string_list_compare);
   struct bson_array list = BSON_ARRAY_BEGIN(out, several);
   for (size_t i = 0; i < n; i++) bson_array_add_str(&list, names[i]);
   bson_array_end(out, &list);
@@ -307,7 +304,7 @@ static void explain_clause(struct explanation *e, const struct clause *c, bool t
   size_t size = as_filter(e->arena, c)->len + WORDS;
   e->room = e->room > size && budget_spend(e->options->budget, e->doc->len / WORDS, NULL) ? e->room - size : 0;
   if (!e->room) return;
-  if (!strcmp(c->name, "$and") || !strcmp(c->name, "$or") || !strcmp(c->name, "$nor")) {
+  if (STRING_IS_ONE_OF(c->name, "$and", "$or", "$nor")) {
     explain_list(e, c, turned, out);
   } else if (!strcmp(c->name, "$jsonSchema")) {
     explain_schema(e, c, turned, out);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/array_key.h"
 #include "common/bson/array_walk.h"
 #include "common/bson/compare.h"
@@ -300,7 +301,7 @@ static bool queries_documents(const bson_value_t *operand) {
   bson_iter_t it = value_elements(operand);
   if (!bson_iter_next(&it)) return true;
   const char *first = bson_iter_key(&it);
-  return !strcmp(first, "$and") || !strcmp(first, "$or") || !strcmp(first, "$nor") || !strcmp(first, "$expr");
+  return STRING_IS_ONE_OF(first, "$and", "$or", "$nor", "$expr");
 }
 
 // A regular expression is a condition on the elements too; any other operand is compared for equality.

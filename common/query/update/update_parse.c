@@ -1,7 +1,7 @@
 // Parses updates: operators, replacements, pipelines, array filters.
 #include <string.h>
 
-#include "common/base/map.h"
+#include "common/base/arena_map.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/transform.h"
@@ -45,9 +45,7 @@ static bool parse_operator(struct update_parser *p, const struct update_operator
 }
 
 static bool update_parse_operators(struct update_parser *p, const bson_t *u) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, u)) return error_set(p->err, ERR_InvalidBSON, "an update is not a document");
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(u); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     const struct update_operator *op = update_operator_find(name);
     if (!op) {
@@ -122,16 +120,11 @@ static bool parse_filter(struct update_parser *p, const bson_value_t *v, struct 
                    out->name);
 }
 
-static void free_names(void *map) {
-  map_free(map, NULL);
-}
-
 static bool parse_filters(struct update_parser *p, const bson_t *filters) {
   bson_iter_t it;
   if (!filters || !bson_iter_init(&it, filters)) return true;
   p->filters = arena_zalloc(p->arena, bson_count_keys(filters) * sizeof *p->filters);
-  p->filters_by_name = map_new();
-  arena_on_free(p->arena, free_names, p->filters_by_name);
+  p->filters_by_name = map_in_arena(p->arena);
   while (bson_iter_next(&it)) {
     if (!parse_filter(p, bson_iter_value(&it), &p->filters[p->n_filters])) return false;
     p->n_filters++;

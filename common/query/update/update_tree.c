@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/base/budget.h"
-#include "common/base/map.h"
+#include "common/base/arena_map.h"
 #include "common/bson/array_key.h"
 #include "common/bson/path.h"
 
@@ -14,10 +14,6 @@ struct update_node *update_tree_child(const struct update_node *n, const char *n
     if (strncmp(n->children[i]->name, name, len) == 0 && !n->children[i]->name[len]) return n->children[i];
   }
   return NULL;
-}
-
-static void free_names(void *map) {
-  map_free(map, NULL);
 }
 
 static void add_child(struct arena *a, struct update_node *to, struct update_node *child) {
@@ -31,8 +27,7 @@ static void add_child(struct arena *a, struct update_node *to, struct update_nod
   if (to->by_name) {
     map_puts(to->by_name, child->name, child);
   } else if (to->n == MANY) {
-    to->by_name = map_new();
-    arena_on_free(a, free_names, to->by_name);
+    to->by_name = map_in_arena(a);
     for (size_t i = 0; i < to->n; i++) map_puts(to->by_name, to->children[i]->name, to->children[i]);
   }
 }

@@ -106,13 +106,6 @@ void survivors_describe(const struct repl *r, bson_t *reply) {
   if (r->forced.comparing) BSON_APPEND_BOOL(reply, "comparing", true);
 }
 
-static bool told_id(const bson_t *told, const char *name, bson_oid_t *out) {
-  bson_iter_t it;
-  if (!doc_get(told, name, &it) || !BSON_ITER_HOLDS_OID(&it)) return false;
-  bson_oid_copy(bson_iter_oid(&it), out);
-  return true;
-}
-
 // What a member has committed is a part of this one's log, or so old that it gets all data anew.
 static bool is_part(const struct repl *r, const struct position *commit) {
   uint64_t term = consensus_term_of(r->consensus, commit->index);
@@ -122,13 +115,13 @@ static bool is_part(const struct repl *r, const struct position *commit) {
 bool survivors_may_join(const struct repl *r, const bson_t *told) {
   bson_oid_t id;
   struct position commit = take_position(told, "commit");
-  return r->forced.has_former && told_id(told, "replicaSetId", &id) && bson_oid_equal(&id, &r->forced.former) &&
+  return r->forced.has_former && doc_oid(told, "replicaSetId", &id) && bson_oid_equal(&id, &r->forced.former) &&
          is_part(r, &commit) && !doc_bool(told, "onlyVoter", false);
 }
 
 bool survivors_left_behind(const struct repl *r, const bson_t *told) {
   bson_oid_t own, former;
-  return config_set_id(r->config, &own) && told_id(told, "formerId", &former) && bson_oid_equal(&own, &former);
+  return config_set_id(r->config, &own) && doc_oid(told, "formerId", &former) && bson_oid_equal(&own, &former);
 }
 
 static bool ask(struct operation *op, struct repl *r, const char *host, bool suspend, const bson_t **reply,
@@ -142,7 +135,7 @@ static bool ask(struct operation *op, struct repl *r, const char *host, bool sus
 // Rejects a host whose data cannot be compared with this member's. A recovery would discard its writes unnoticed.
 static bool check_lineage(const struct repl *r, const char *host, const bson_t *reply, struct error *err) {
   bson_oid_t own, id;
-  if (!config_set_id(r->config, &own) || !told_id(reply, "replicaSetId", &id) || bson_oid_equal(&own, &id)) return true;
+  if (!config_set_id(r->config, &own) || !doc_oid(reply, "replicaSetId", &id) || bson_oid_equal(&own, &id)) return true;
   if (survivors_left_behind(r, reply))
     return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
                      "%s has a later forced configuration than %s. Run the command on %s", host, r->self, host);

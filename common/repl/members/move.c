@@ -28,10 +28,9 @@ struct survey {
 };
 
 static const bson_t *ask(struct operation *op, struct repl *r, const char *host) {
-  bson_t *body = arena_bson(op->arena);
   struct error ignored;
   const bson_t *reply;
-  BSON_APPEND_INT32(body, "_isSelf", 1);
+  bson_t *body = doc_of_int32(op->arena, "_isSelf", 1);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
   return remote_call(op, r->remotes, host, &cmd, &reply, &ignored) ? reply : NULL;
 }

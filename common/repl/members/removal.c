@@ -21,9 +21,8 @@ enum {
 
 static bool ask(struct operation *op, struct repl *r, const char *host, const char *command, int64_t ms,
                 const bson_t **reply) {
-  bson_t *body = arena_bson(op->arena);
   struct error err;
-  BSON_APPEND_INT32(body, command, 1);
+  bson_t *body = doc_of_int32(op->arena, command, 1);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ms};
   return remote_call(op, r->remotes, host, &cmd, reply, &err);
 }

@@ -1,6 +1,7 @@
 // mapReduce as a pipeline: $match, $sort, $limit, map, $unwind, $group by reduce, finalize, $out or $merge.
 #include "common/service/aggregation/map_reduce.h"
 
+#include "common/base/string_list.h"
 #include "common/bson/doc_array.h"
 #include "common/query/script/script.h"
 #include "common/query/values.h"
@@ -14,11 +15,6 @@ struct job {
   const char *db, *collection;         // of the output; db NULL: the command's
   struct bson_array stages;
 };
-
-static bool is_one_of(const char *name, const char *const *names) {
-  while (*names && strcmp(*names, name) != 0) names++;
-  return *names != NULL;
-}
 
 // --- reading the command ---
 
@@ -34,8 +30,8 @@ static bool read_function(struct job *j, const char *name, const char **out, str
 }
 
 static bool read_out_field(struct job *j, const char *name, const bson_value_t *v, struct error *err) {
-  bool action = !j->action && is_one_of(name, (const char *[]){"replace", "merge", "reduce", NULL});
-  if (is_one_of(name, (const char *[]){"sharded", "nonAtomic", NULL})) // from when there was a choice
+  bool action = !j->action && string_in_list(name, (const char *[]){"replace", "merge", "reduce", NULL});
+  if (string_in_list(name, (const char *[]){"sharded", "nonAtomic", NULL})) // from when there was a choice
     return (v->value_type == BSON_TYPE_BOOL && v->value.v_bool) ||
            error_set(err, ERR_BadValue, "'out.%s' can only be true", name);
   if (!action && strcmp(name, "db") != 0) return error_set(err, ERR_BadValue, "'out' cannot have '%s' here", name);
@@ -74,7 +70,7 @@ static bool read_job(struct job *j, const char *db, struct error *err) {
       !read_function(j, "finalize", &j->finalize, err) || !read_out(j, err))
     return false;
   if (j->action && !*j->collection) return error_set(err, ERR_InvalidNamespace, "'out' names no collection");
-  if (j->db && strcmp(j->db, db) != 0 && is_one_of(j->db, (const char *[]){"admin", "config", "local", NULL}))
+  if (j->db && strcmp(j->db, db) != 0 && string_in_list(j->db, (const char *[]){"admin", "config", "local", NULL}))
     return error_set(err, ERR_CommandNotSupported, "mapReduce cannot write into the database %s", j->db);
   j->scope = arena_bson(j->arena);
   if (!doc_value(j->command, "scope", &scope) || value_is_nullish(&scope)) return true;
@@ -148,7 +144,7 @@ static bson_t *as_aggregate(struct job *j, const char *db) {
       ARENA_BCON(j->arena, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages.bson), "cursor", "{", "}");
   while (bson_iter_next(&it)) {
     const char *name = bson_iter_key(&it);
-    if (is_one_of(name, kept) || (j->action && !strcmp(name, "writeConcern"))) doc_append_iter(body, NULL, &it);
+    if (string_in_list(name, kept) || (j->action && !strcmp(name, "writeConcern"))) doc_append_iter(body, NULL, &it);
   }
   return body;
 }
@@ -191,7 +187,7 @@ bool map_reduce_explained(struct dispatcher *d, struct request *r, struct error 
   bson_t explained;
   bson_iter_t it;
   if (!doc_doc(r->body, "explain", &explained) || !doc_first(&explained, &it) ||
-      !is_one_of(bson_iter_key(&it), (const char *[]){"mapReduce", "mapreduce", NULL}))
+      !string_in_list(bson_iter_key(&it), (const char *[]){"mapReduce", "mapreduce", NULL}))
     return true;
   struct job j = {.arena = r->op->arena, .command = &explained};
   if (!read_job(&j, r->db, err) || !add_stored_functions(&j, d, r, err)) return false;

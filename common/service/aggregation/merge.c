@@ -114,9 +114,8 @@ static bool check_target(struct merge *m, struct error *err) {
 
 // The first write must not create the target implicitly, because each write names the target by its UUID.
 static bool create_target(struct merge *m, struct error *err) {
-  bson_t *body = arena_bson(m->o->r->op->arena);
   const bson_t *reply;
-  BSON_APPEND_UTF8(body, "create", m->o->collection);
+  bson_t *body = doc_of_str(m->o->r->op->arena, "create", m->o->collection);
   if (!output_define(m->o, body, &reply, err) && err->code != ERR_NamespaceExists) return false;
   return check_target(m, err) && (m->original.exists || target_is_gone(m, err));
 }

@@ -33,10 +33,9 @@ struct replacement {
 // Creates the temporary collection with the target's options.
 static bool create(struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
-  bson_t *body = arena_bson(o->r->op->arena);
   const bson_t *reply;
   struct target_state made;
-  BSON_APPEND_UTF8(body, "create", x->name);
+  bson_t *body = doc_of_str(o->r->op->arena, "create", x->name);
   bson_concat(body, x->original.options);
   if (o->w->time_series && !x->original.exists) BSON_APPEND_DOCUMENT(body, "timeseries", o->w->time_series);
   if (!output_define(o, body, &reply, err)) return false;
@@ -47,9 +46,8 @@ static bool create(struct replacement *x, struct error *err) {
 
 // The target may have lost the index that a new time series collection has, or may have it under another name.
 static bool drop_automatic_index(const struct replacement *x, struct error *err) {
-  bson_t *body = arena_bson(x->o->r->op->arena);
   const bson_t *reply;
-  BCON_APPEND(body, "dropIndexes", BCON_UTF8(x->name), "index", "*");
+  bson_t *body = ARENA_BCON(x->o->r->op->arena, "dropIndexes", BCON_UTF8(x->name), "index", "*");
   doc_append_uuid(body, COLLECTION_UUID, x->uuid);
   return output_define(x->o, body, &reply, err);
 }
@@ -95,9 +93,8 @@ static bool fill_some(struct operation *op, void *ctx, bool *more, struct error 
 static bool take_place(const struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
   struct arena *a = o->r->op->arena;
-  bson_t *body = arena_bson(a);
   const bson_t *reply;
-  bson_append_utf8(body, "renameCollection", -1, arena_printf(a, "%s.%s", o->db, x->name), -1);
+  bson_t *body = doc_of_str(a, "renameCollection", arena_printf(a, "%s.%s", o->db, x->name));
   bson_append_utf8(body, "to", -1, o->ns, -1);
   bson_append_bool(body, "dropTarget", -1, true);
   bson_t *condition = arena_bson(a);

@@ -9,6 +9,7 @@
 
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/string_list.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
@@ -78,12 +79,9 @@ static struct parameter *find(const struct parameters *p, const char *name) {
 
 // Returns true if MongoDB reports the parameter as a 64-bit integer even if its value is small.
 static bool is_int64(const char *name) {
-  static const char *const names[] = {"cursorTimeoutMillis", "internalDocumentSourceGroupMaxMemoryBytes",
-                                      "internalDocumentSourceSetWindowFieldsMaxMemoryBytes",
-                                      "internalQuerySpillingMinAvailableDiskSpaceBytes"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (!strcmp(name, names[i])) return true;
-  return false;
+  return STRING_IS_ONE_OF(name, "cursorTimeoutMillis", "internalDocumentSourceGroupMaxMemoryBytes",
+                          "internalDocumentSourceSetWindowFieldsMaxMemoryBytes",
+                          "internalQuerySpillingMinAvailableDiskSpaceBytes");
 }
 
 // Appends the value of the parameter `name` as `field`.

@@ -252,8 +252,7 @@ static bool read_argument(const bson_value_t *argument, struct listing *l, struc
   if (argument->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, ERR_FailedToParse, "$queryStats value must be an object. Found: %s",
                      type_name(argument->value_type));
-  const bson_t *options = VALUE_DOC(argument);
-  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(argument); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "transformIdentifiers") != 0)
       return error_set(err, ERR_IDLUnknownField, "BSON field '$queryStats.%s' is an unknown field.",
                        bson_iter_key(&it));

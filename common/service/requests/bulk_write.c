@@ -38,11 +38,6 @@ static bool read_namespaces(struct bulk *b, struct error *err) {
   return true;
 }
 
-// Copies fields under the names that update and delete use.
-static void copy_field(const bson_t *from, const char *field, bson_t *to, const char *as) {
-  doc_append_field(to, as, from, field);
-}
-
 // A field that is not known is refused: to ignore a "sort" would change another document than the client meant.
 static bool check_fields(const bson_t *doc, enum write_kind kind, struct error *err) {
   static const char *const known[][12] = {
@@ -51,9 +46,7 @@ static bool check_fields(const bson_t *doc, enum write_kind kind, struct error *
                         "constants", "collation"},
       [WRITE_DELETE] = {"delete", "filter", "multi", "hint", "collation"},
   };
-  bson_iter_t it;
-  if (!bson_iter_init(&it, doc)) return error_set(err, ERR_InvalidBSON, "bulkWrite.ops holds an invalid document");
-  while (bson_iter_next(&it)) {
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *const *field = known[kind];
     while (*field != NULL && strcmp(*field, bson_iter_key(&it)) != 0) field++;
     if (*field == NULL) {
@@ -86,15 +79,15 @@ static bool read_op(struct bulk *b, const bson_t *doc, struct bulk_op *out, stru
   }
   bson_t *to = arena_bson(a);
   bool multi = doc_bool(doc, "multi", false);
-  copy_field(doc, "filter", to, "q");
+  doc_append_field(to, "q", doc, "filter");
   if (out->kind == WRITE_UPDATE) {
-    copy_field(doc, "updateMods", to, "u");
-    copy_field(doc, "constants", to, "c");
+    doc_append_field(to, "u", doc, "updateMods");
+    doc_append_field(to, "c", doc, "constants");
     bson_append_bool(to, "multi", -1, multi);
   } else {
     bson_append_int32(to, "limit", -1, multi ? 0 : 1);
   }
-  for (const char *const *field = same; *field != NULL; field++) copy_field(doc, *field, to, *field);
+  for (const char *const *field = same; *field != NULL; field++) doc_append_field(to, *field, doc, *field);
   out->as_sent = to;
   return true;
 }

@@ -1,15 +1,11 @@
 // See guard.h.
 #include "common/service/requests/guard.h"
 
-#include <string.h>
-
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 
 static bool is_secret(const char *field) {
-  static const char *const names[] = {"pwd", "password", "payload", "key", "speculativeAuthenticate"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (!strcmp(field, names[i])) return true;
-  return false;
+  return STRING_IS_ONE_OF(field, "pwd", "password", "payload", "key", "speculativeAuthenticate");
 }
 
 void request_hide_secrets(struct request *r) {

@@ -79,8 +79,7 @@ bool field_below(struct error *err, const char *field, int64_t least, int64_t ac
 
 // The options of a cursor.
 static bool check_cursor(const bson_iter_t *at, struct error *err) {
-  const bson_t *options = ITER_DOC(at);
-  for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(at); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "batchSize") != 0) {
       return error_set(err, ERR_IDLUnknownField, "BSON field 'cursor.%s' is an unknown field.", bson_iter_key(&it));
     }

@@ -2,6 +2,7 @@
 // may carry them. What they ask for is done by who executes the command; here it is only checked that it can be meant.
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/request.h"
 
@@ -144,11 +145,7 @@ static bool take_flag(const bson_iter_t *it, const char *field, bool *flag, stru
 
 // What old clients sent, and MongoDB ignores too; and where the concern came from, as routers say.
 static bool is_ignored(const char *field) {
-  static const char *const names[] = {"wElectionId", "wOpTime", "getLastError", "provenance"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (!strcmp(field, names[i])) return true;
-  }
-  return false;
+  return STRING_IS_ONE_OF(field, "wElectionId", "wOpTime", "getLastError", "provenance");
 }
 
 bool request_check_write_concern(const bson_t *concern, struct error *err) {

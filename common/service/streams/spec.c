@@ -199,9 +199,8 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
   if (argument.value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, NOT_AN_OBJECT, "%s must take a nested object but found: %s: %s", STAGE, STAGE,
                      value_text(a, &argument));
-  const bson_t *view = VALUE_DOC(&argument);
   bson_t *doc = arena_bson(a);
-  for (bson_iter_t it = doc_iter(view); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&argument); bson_iter_next(&it);) {
     if (!check_field(&it, err)) return false;
     if (!BSON_ITER_HOLDS_NULL(&it)) doc_append_iter(doc, NULL, &it);
   }

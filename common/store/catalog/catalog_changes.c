@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/store/change_reader.h"
 #include "common/store/internal.h"
 #include "common/store/tables/rebuild.h"
@@ -31,21 +32,16 @@ static void ignored(const struct change *c, const char *why) {
 // What a new file of the collection begins with.
 static void definitions_of(const struct collection_core *c, bool own_id, bson_t *out) {
   table_definitions(out, c->uuid, own_id, c->shard_key);
-  bson_t rows;
-  BSON_APPEND_ARRAY_BEGIN(out, "x", &rows);
-  uint32_t n = 0;
+  struct bson_array rows = BSON_ARRAY_BEGIN(out, "x");
   for (size_t i = 0; i < c->n_indexes; i++) {
     if (c->indexes[i].id == 0 && !own_id) continue;
-    char buffer[16];
-    const char *name;
-    bson_uint32_to_string(n++, &name, buffer, sizeof buffer);
-    bson_t *row = DOC_BEGIN(&rows, name);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&rows);
     BSON_APPEND_INT64(row, "id", c->indexes[i].id);
     BSON_APPEND_DOCUMENT(row, "spec", c->indexes[i].spec);
     BSON_APPEND_BOOL(row, "ready", c->indexes[i].ready);
-    bson_append_document_end(&rows, row);
+    bson_array_end_doc(&rows, row);
   }
-  bson_append_array_end(out, &rows);
+  bson_array_end(out, &rows);
 }
 
 static void need_ids(struct collection_core *c) {

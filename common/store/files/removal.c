@@ -54,8 +54,7 @@ static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
 enum { N_SUFFIXES = sizeof suffixes / sizeof *suffixes };
 
 static char *name_with(const char *path, const char *suffix) {
-  char *name = string_new("%s%s", path, suffix);
-  return name;
+  return string_new("%s%s", path, suffix);
 }
 
 bool database_has_suffix(const char *text) {

@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/store/tables/build_buffer.h"
 #include "common/store/tables/index_reader.h"
 #include "common/store/tables/spare_statements.h"
@@ -203,14 +204,10 @@ void table_define(struct table *t, const bson_t *definitions) {
 
 static void write_definitions(const struct table *t, bson_t *out) {
   table_definitions(out, t->uuid, t->own_id, t->shard_key);
-  bson_t rows;
-  BSON_APPEND_ARRAY_BEGIN(out, "x", &rows);
+  struct bson_array rows = BSON_ARRAY_BEGIN(out, "x");
   for (size_t n = 0; n < t->n_indexes; n++) {
     const struct table_index *i = t->indexes[n];
-    char buffer[16];
-    const char *name;
-    bson_uint32_to_string((uint32_t)n, &name, buffer, sizeof buffer);
-    bson_t *row = DOC_BEGIN(&rows, name);
+    bson_t *row = BSON_ARRAY_BEGIN_DOC(&rows);
     BSON_APPEND_INT64(row, "id", i->id);
     BSON_APPEND_DOCUMENT(row, "spec", i->spec);
     BSON_APPEND_BOOL(row, "ready", i->ready);
@@ -226,9 +223,9 @@ static void write_definitions(const struct table *t, bson_t *out) {
       BSON_APPEND_INT64(row, "firstBuffered", i->buffered.first);
       BSON_APPEND_INT64(row, "lastBuffered", i->buffered.last);
     }
-    bson_append_document_end(&rows, row);
+    bson_array_end_doc(&rows, row);
   }
-  bson_append_array_end(out, &rows);
+  bson_array_end(out, &rows);
 }
 
 void table_create(struct table *t, const bson_t *definitions) {

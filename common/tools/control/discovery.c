@@ -267,10 +267,9 @@ static int compare_names(const void *left, const void *right) {
 }
 
 static bool is_foreign_router(struct operation *op, const struct groups *g, const struct roster_daemon *d) {
-  bson_t *body = arena_bson(op->arena);
   const bson_t *state;
   struct error ignored;
-  BSON_APPEND_INT32(body, "_shardletRouterState", 1);
+  bson_t *body = doc_of_int32(op->arena, "_shardletRouterState", 1);
   return d->responds && !d->local && daemon_call(op, d, body, REPLY_MS, &state, &ignored) &&
          router_serves_other_cluster(op->arena, g->seeds->config, state);
 }

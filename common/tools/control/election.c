@@ -32,10 +32,9 @@ int64_t election_limit_ms(int64_t failover_ms) {
 static int64_t expected_election_ms(struct operation *op, const struct roster *r, const char *set, bool exited) {
   enum { CALL_MS = 1000 };
   struct daemon_list members = roster_set(r, set);
-  bson_t *command = arena_bson(op->arena);
   const bson_t *reply;
   struct error ignored;
-  BSON_APPEND_INT32(command, "_shardletFaults", 1);
+  bson_t *command = doc_of_int32(op->arena, "_shardletFaults", 1);
   for (size_t i = 0; i < members.n; i++) {
     const struct roster_daemon *d = members.items[i];
     if (daemon_is_available(d) && !d->member.passive && daemon_call(op, d, command, CALL_MS, &reply, &ignored))

@@ -162,9 +162,7 @@ struct import {
 
 static void import_each(struct import *x, const bson_t *from, const char *field,
                         void (*fn)(struct import *x, const bson_t *doc)) {
-  bson_t list;
-  if (!doc_doc(from, field, &list)) return;
-  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(from, field); bson_iter_next(&it);) {
     const bson_t *doc = ITER_DOC(&it);
     fn(x, doc);
   }
@@ -186,9 +184,7 @@ static void add_counters(void *record, const size_t *offsets, const bson_t *doc)
 }
 
 static void add_names(struct records *all, struct names *names, const bson_t *doc, const char *field) {
-  bson_t list;
-  if (!doc_doc(doc, field, &list)) return;
-  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_children(doc, field); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) records_add_name(all, names, bson_iter_utf8(&it, NULL));
   }
 }

@@ -41,9 +41,8 @@ static bool make_request(const struct command_line *line, bson_t *request, struc
 
 static void explain(struct arena *a, const struct uri *uri, struct error *err) {
   if (explain_login_error(uri, uri->hosts[0], err) || err->code != ERR_CommandNotFound) return;
-  bson_t *hello = arena_bson(a);
   struct error ignored;
-  BSON_APPEND_INT32(hello, "hello", 1);
+  bson_t *hello = doc_of_int32(a, "hello", 1);
   const bson_t *reply = direct_command(a, uri, true, hello, &ignored);
   if (reply && strcmp(doc_str(reply, "msg", ""), "isdbgrid") != 0)
     (void)error_set(err, err->code, "Only a sharded cluster has chunks, and this address does not belong to a router.");

@@ -35,8 +35,7 @@ static const struct {
 
 // Returns the request with its options in their standard forms, or NULL after an error.
 static const bson_t *read_options(struct arena *a, const char *name, const bson_t *given, struct error *err) {
-  bson_t *fields = arena_bson(a);
-  bson_copy_to_excluding_noinit(given, fields, "do", FORWARDER_FIELD, NULL);
+  bson_t *fields = DOC_WITHOUT(a, given, "do", FORWARDER_FIELD);
   bson_t *request = fault_options_read(a, name, fields, err);
   if (!request) return NULL;
   BSON_APPEND_UTF8(request, "do", name);

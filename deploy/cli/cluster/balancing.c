@@ -164,10 +164,9 @@ static const char *forecast_text(const struct forecast *x, const char *window) {
 }
 
 static bool has_classic_policy(struct operation *op, const struct cluster_access *c) {
-  bson_t *command = arena_bson(op->arena);
   const bson_t *reply;
   struct error ignored;
-  BCON_APPEND(command, "getParameter", BCON_INT32(1), "balancerClassicPolicy", BCON_INT32(1));
+  bson_t *command = ARENA_BCON(op->arena, "getParameter", BCON_INT32(1), "balancerClassicPolicy", BCON_INT32(1));
   return c->call(op, c->ctx, "config", "admin", command, &reply, &ignored) &&
          doc_bool(reply, "balancerClassicPolicy", false);
 }

@@ -344,11 +344,10 @@ static void warn_of_damaged_sets(struct operation *op, struct fleet *f) {
 // Users rarely read the daemons' logs, and a container shows only the launcher's output.
 static void repeat_startup_warnings(struct operation *op, struct fleet *f) {
   enum { CALL_MS = 2000 };
-  bson_t *command = arena_bson(op->arena);
   const bson_t *reply;
   const char *line;
   struct error ignored;
-  BSON_APPEND_UTF8(command, "getLog", "startupWarnings");
+  bson_t *command = doc_of_str(op->arena, "getLog", "startupWarnings");
   if (!member_reachable(fleet_entry(f)) ||
       !member_call(op, fleet_entry(f), "admin", command, CALL_MS, &reply, &ignored))
     return;

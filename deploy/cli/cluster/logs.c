@@ -99,9 +99,8 @@ static bool resolve_role(struct arena *a, const char *folder, const char **what,
   if (!folder_in_use(folder))
     return error_set(err, ERR_NonExistentPath,
                      "No cluster runs in %s, so no member has a role. Specify a daemon or a replica set.", folder);
-  bson_t *request = arena_bson(a);
   const bson_t *reply;
-  BCON_APPEND(request, "do", "find-target", "what", BCON_UTF8(*what));
+  bson_t *request = ARENA_BCON(a, "do", "find-target", "what", BCON_UTF8(*what));
   if (!launcher_request(a, folder, request, &reply, err)) return false;
   struct array_reader names = array_at(reply, "names");
   (void)array_next_str(&names, what);

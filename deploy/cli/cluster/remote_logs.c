@@ -137,9 +137,8 @@ static void take_lines(struct arena *a, struct source *s, const bson_t *reply, s
 static void ask(struct operation *op, size_t i, void *ctx) {
   struct remote_logs *l = ctx;
   struct source *s = &l->sources[i];
-  bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
-  BSON_APPEND_UTF8(body, "getLog", "global");
+  bson_t *body = doc_of_str(op->arena, "getLog", "global");
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   s->is_silent = !connections_call(op, &l->connections, s->host, &command, &reply, &s->err);
   if (!s->is_silent) take_lines(op->arena, s, reply, &l->lines);

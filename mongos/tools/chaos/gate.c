@@ -86,10 +86,9 @@ void gate_open(struct gate *g, int64_t owner) {
 
 bool gate_tell_others(struct operation *op, struct router *rt, enum gate_state state, int64_t owner, const bson_t *news,
                       size_t *others) {
-  bson_t *command = arena_bson(op->arena);
   struct peer_reply *replies;
   struct error err;
-  BCON_APPEND(command, "_shardletChaosGate", BCON_INT32((int32_t)state), "owner", BCON_INT64(owner));
+  bson_t *command = ARENA_BCON(op->arena, "_shardletChaosGate", BCON_INT32((int32_t)state), "owner", BCON_INT64(owner));
   bson_concat(command, news);
   if (!other_routers_call(op, rt, command, &replies, others, &err)) return false;
   for (size_t i = 0; i < *others; i++)

@@ -11,10 +11,9 @@ enum { CALL_MS = 10000, LONGEST_POLL_MS = 4096 };
 // Reads the shard's range deletions that match the filter, and positions `tasks` before the first one.
 static bool find_tasks(struct operation *op, struct replica_set *set, const bson_t *filter, bson_iter_t *tasks,
                        struct error *err) {
-  bson_t *find = arena_bson(op->arena);
   const bson_t *reply;
-  BCON_APPEND(find, "find", "rangeDeletions", "filter", BCON_DOCUMENT((bson_t *)filter), "singleBatch", BCON_BOOL(true),
-              "batchSize", BCON_INT32(INT32_MAX));
+  bson_t *find = ARENA_BCON(op->arena, "find", "rangeDeletions", "filter", BCON_DOCUMENT((bson_t *)filter),
+                            "singleBatch", BCON_BOOL(true), "batchSize", BCON_INT32(INT32_MAX));
   return replica_set_call_primary(op, set, "config", find, CALL_MS, true, &reply, err) &&
          bson_iter_init(tasks, part_at(op->arena, reply, "cursor.firstBatch"));
 }
@@ -72,10 +71,9 @@ static bool change_task(struct operation *op, struct replica_set *set, const bso
 // Ends the delay of a range deletion, and returns whether the deletion has finished in time. waitForDelete is no
 // alternative, because it blocks the donor's next migration while a cursor stays open.
 static bool delete_now(struct operation *op, struct replica_set *set, const bson_t *task) {
-  bson_t *now = arena_bson(op->arena);
   struct error ignored;
   bson_iter_t it;
-  BSON_APPEND_UTF8(now, "whenToClean", "now");
+  bson_t *now = doc_of_str(op->arena, "whenToClean", "now");
   if (!change_task(op, set, task, now, &ignored)) return false;
   for (int64_t ms = 1; ms <= LONGEST_POLL_MS; ms *= 2) {
     if (!op_sleep(op, ms, &ignored) || !find_tasks(op, set, filter_of(op->arena, task), &it, &ignored)) return false;

@@ -7,6 +7,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/net/server/disconnects.h"
 #include "common/tools/control/health.h"
+#include "common/workload/names.h"
 #include "common/workload/watch_database.h"
 #include "mongos/tools/chaos/orphans.h"
 #include "mongos/routing/shard_call.h"
@@ -66,7 +67,7 @@ static bool list_collections(struct operation *op, struct reset *x, const char *
 }
 
 static bool delete_documents(struct operation *op, struct reset *x, const char *ns, struct error *err) {
-  bson_t *body = BCON_NEW("delete", BCON_UTF8(collection_name(ns)), "deletes", "[", "{", "q", "{", "}", "limit",
+  bson_t *body = BCON_NEW("delete", BCON_UTF8(namespace_collection(ns)), "deletes", "[", "{", "q", "{", "}", "limit",
                           BCON_INT32(0), "}", "]");
   append_majority(body); // waits only for the commit, because a delay may last for hours
   const bson_t *reply = command_on(op, x->rt, ns, body, err);
@@ -99,10 +100,9 @@ bool run_end_survivors(struct request *r, bson_t *reply, struct error *err) {
 
 // The writes of disconnected clients would otherwise reach the next test.
 static bool end_survivors_everywhere(struct request *r, struct error *err) {
-  bson_t *body = arena_bson(r->op->arena);
   struct peer_reply *replies;
   size_t n;
-  BSON_APPEND_INT32(body, "_shardletEndSurvivors", 1);
+  bson_t *body = doc_of_int32(r->op->arena, "_shardletEndSurvivors", 1);
   return server_end_survivors(r->op, router_of(r)->server, err) &&
          other_routers_call(r->op, router_of(r), body, &replies, &n, err);
 }

@@ -99,9 +99,8 @@ void sample_update(struct records *all, struct collection_record *c, const struc
   bson_t fields;
   bson_iter_t it;
   if (s->update.value_type != BSON_TYPE_DOCUMENT || (sparse && c->updates % SAMPLE_INTERVAL != 0)) return;
-  const bson_t *update = VALUE_DOC(&s->update);
   size_t n = 0;
-  for (bson_iter_t each = doc_iter(update); bson_iter_next(&each) && bson_iter_key(&each)[0] == '$';) {
+  for (bson_iter_t each = value_elements(&s->update); bson_iter_next(&each) && bson_iter_key(&each)[0] == '$';) {
     const char *name = bson_iter_key(&each);
     bool makes_array = strcmp(name, "$push") == 0 || strcmp(name, "$addToSet") == 0, certain;
     iter_doc(&fields, &each);

@@ -3,29 +3,25 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/workload/names.h"
 #include "mongos/tools/testing/internal.h"
 
 enum { MAX_UNIQUE_SPECS = 64 }; // of one collection
-
-const char *collection_name(const char *ns) {
-  const char *dot = strchr(ns, '.');
-  return dot != NULL ? dot + 1 : "";
-}
 
 const bson_t *command_on(struct operation *op, struct router *rt, const char *ns, bson_t *body, struct error *err) {
   return own_command(op, rt, namespace_database(op->arena, ns), body, err);
 }
 
 const bson_t *collection_entry(struct operation *op, struct router *rt, const char *ns, struct error *err) {
-  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(collection_name(ns)), "}",
-                          "rawData", BCON_BOOL(true));
+  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(namespace_collection(ns)),
+                          "}", "rawData", BCON_BOOL(true));
   const bson_t *reply = command_on(op, rt, ns, body, err);
   return reply != NULL ? part_at(op->arena, reply, "cursor.firstBatch.0") : NULL;
 }
 
 const bson_t *collection_indexes(struct operation *op, struct router *rt, const char *ns) {
   struct error ignored;
-  const bson_t *reply = command_on(op, rt, ns, BCON_NEW("listIndexes", BCON_UTF8(collection_name(ns))), &ignored);
+  const bson_t *reply = command_on(op, rt, ns, BCON_NEW("listIndexes", BCON_UTF8(namespace_collection(ns))), &ignored);
   return reply != NULL ? part_at(op->arena, reply, "cursor.firstBatch") : arena_bson(op->arena);
 }
 
@@ -124,7 +120,7 @@ int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char 
   struct placement p;
   if (!placement_get(op, rt, ns, false, &p, &ignored) || !placement_sharded(&p)) return 0;
   if (p.routing->collection.time_series != NULL) return 0; // its measurements may share an _id
-  bson_t *body = BCON_NEW("aggregate", BCON_UTF8(collection_name(ns)), "cursor", "{", "}");
+  bson_t *body = BCON_NEW("aggregate", BCON_UTF8(namespace_collection(ns)), "cursor", "{", "}");
   BCON_APPEND(body, "pipeline", "[", "{", "$group", "{", "_id", "$_id", "n", "{", "$sum", BCON_INT32(1), "}", "}", "}",
               "{", "$match", "{", "n", "{", "$gt", BCON_INT32(1), "}", "}", "}", "{", "$count", "n", "}", "]");
   const bson_t *reply = command_on(op, rt, ns, body, &ignored);

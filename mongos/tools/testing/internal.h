@@ -49,7 +49,6 @@ bool run_label(struct request *r, bson_t *reply, struct error *err);
 bool run_reload(struct request *r, bson_t *reply, struct error *err);
 
 // inspect.c: questions about a collection. These functions may yield, and allocate from the operation's arena.
-const char *collection_name(const char *ns);
 // Runs a command in the database of `ns`. Destroys `body`. Returns NULL and sets *err on failure.
 const bson_t *command_on(struct operation *op, struct router *rt, const char *ns, bson_t *body, struct error *err);
 // Returns the entry of listCollections, which is empty if the collection does not exist. Returns NULL on failure.

@@ -4,8 +4,10 @@
 // A ranged key cannot be without an index, so a substitute with one more field serves it while the index is replaced.
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/sharding/tool_fields.h"
+#include "common/workload/names.h"
 #include "mongos/tools/testing/internal.h"
 
 #define SUBSTITUTE "shardlet_key"
@@ -21,7 +23,7 @@ const char *default_index_name(struct arena *a, const bson_t *key) {
 }
 
 bool key_index_create(struct request *r, const char *ns, const bson_t *key, const char *name, struct error *err) {
-  bson_t *body = BCON_NEW("createIndexes", BCON_UTF8(collection_name(ns)), "indexes", "[", "{", "key",
+  bson_t *body = BCON_NEW("createIndexes", BCON_UTF8(namespace_collection(ns)), "indexes", "[", "{", "key",
                           BCON_DOCUMENT((bson_t *)key), "name", BCON_UTF8(name), "collation", "{", "locale", "simple",
                           "}", "}", "]", "comment", RULE_COMMENT);
   append_majority(body); // does not wait for delayed secondaries
@@ -31,8 +33,7 @@ bool key_index_create(struct request *r, const char *ns, const bson_t *key, cons
 static bool is_plain(struct arena *a, const bson_t *spec, const bson_t *key) {
   for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it);
-    bool is_option = strcmp(field, "key") != 0 && strcmp(field, "name") != 0 && strcmp(field, "v") != 0 &&
-                     strcmp(field, "background") != 0;
+    bool is_option = !STRING_IS_ONE_OF(field, "key", "name", "v", "background");
     if (is_option && (!BSON_ITER_HOLDS_BOOL(&it) || bson_iter_bool(&it))) return false;
   }
   return strcmp(doc_str(spec, "name", ""), default_index_name(a, key)) == 0;
@@ -55,7 +56,7 @@ bool key_index_is_redefined(struct arena *a, const bson_t *indexes, const bson_t
 bool key_index_drop(struct request *r, const char *ns, const char *name) {
   struct error ignored;
   bson_t *body =
-      BCON_NEW("dropIndexes", BCON_UTF8(collection_name(ns)), "index", BCON_UTF8(name), "comment", RULE_COMMENT);
+      BCON_NEW("dropIndexes", BCON_UTF8(namespace_collection(ns)), "index", BCON_UTF8(name), "comment", RULE_COMMENT);
   append_majority(body); // does not wait for delayed secondaries
   return command_on(r->op, router_of(r), ns, body, &ignored) != NULL;
 }

@@ -2,15 +2,16 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/names.h"
 #include "mongos/tools/testing/internal.h"
 
 bool is_gridfs(const char *ns, const char *suffix) {
-  const char *last = strrchr(collection_name(ns), '.');
+  const char *last = strrchr(namespace_collection(ns), '.');
   return last != NULL && strcmp(last, suffix) == 0;
 }
 
 bool is_temporary_of_out(const char *ns) {
-  return strncmp(collection_name(ns), "tmp.agg_out.", strlen("tmp.agg_out.")) == 0;
+  return strncmp(namespace_collection(ns), "tmp.agg_out.", strlen("tmp.agg_out.")) == 0;
 }
 
 const char *first_matching_pattern(const bson_t *rules, const char *ns) {
@@ -31,7 +32,7 @@ bool rule_leaves_unsharded(const struct testing *t, const char *ns) {
 }
 
 const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default) {
-  const char *name = collection_name(ns);
+  const char *name = namespace_collection(ns);
   *is_default = false;
   if (!t->has_rules || namespace_is_internal(ns) || strncmp(name, "system.", strlen("system.")) == 0 ||
       is_temporary_of_out(ns))

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/workload/names.h"
 #include "mongos/tools/chaos/orphans.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
@@ -44,8 +45,8 @@ static const bson_t *distinct_values(struct request *r, const char *ns, const st
   BCON_APPEND(stages, "1", "{", "$group", "{", "_id", BCON_DOCUMENT(values), "}", "}");
   BCON_APPEND(stages, "2", "{", "$bucketAuto", "{", "groupBy", "$_id", "buckets", BCON_INT32(MAX_VALUES), "}", "}");
   BCON_APPEND(stages, "3", "{", "$replaceWith", "$_id.min", "}");
-  bson_t *body = BCON_NEW("aggregate", BCON_UTF8(collection_name(ns)), "pipeline", BCON_ARRAY(stages), "cursor", "{",
-                          "}", "collation", "{", "locale", "simple", "}");
+  bson_t *body = BCON_NEW("aggregate", BCON_UTF8(namespace_collection(ns)), "pipeline", BCON_ARRAY(stages), "cursor",
+                          "{", "}", "collation", "{", "locale", "simple", "}");
   const bson_t *reply = command_on(r->op, router_of(r), ns, body, err);
   return reply != NULL ? part_at(a, reply, "cursor.firstBatch") : NULL;
 }

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/workload/names.h"
 #include "mongos/tools/chaos/orphans.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/testing/internal.h"
@@ -112,7 +113,7 @@ static bool unshard_by_copy(struct request *r, const struct placement *p, struct
 static bool has_documents(struct request *r, const char *ns) {
   struct error ignored;
   const bson_t *reply =
-      command_on(r->op, router_of(r), ns, BCON_NEW("count", BCON_UTF8(collection_name(ns))), &ignored);
+      command_on(r->op, router_of(r), ns, BCON_NEW("count", BCON_UTF8(namespace_collection(ns))), &ignored);
   return reply == NULL || doc_i64(reply, "n", 0) > 0;
 }
 

@@ -1,13 +1,9 @@
 // Splits filters into conditions, classifies these, and derives renamed and weaker forms of them.
+#include "common/base/string_list.h"
 #include "common/query/pipeline/rewrite/internal.h"
 #include "common/query/variables.h"
 
-#define IS_ONE_OF(name, ...) is_listed(name, (const char *const[]){__VA_ARGS__, NULL})
-
-static bool is_listed(const char *name, const char *const *list) {
-  while (*list && strcmp(*list, name) != 0) list++;
-  return *list != NULL;
-}
+#define IS_ONE_OF(name, ...) string_in_list(name, (const char *const[]){__VA_ARGS__, NULL})
 
 static bool is_comparison(const char *name) {
   return IS_ONE_OF(name, "$eq", "$gt", "$gte", "$lt", "$lte");

@@ -4,6 +4,7 @@
 // $_internalFacetMerge hands each of its pipelines those of its number.
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/spill/column.h"
 
@@ -88,24 +89,20 @@ static void begin_facet(struct facet_stage *f, const struct facet *one) {
 }
 
 static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *out, struct error *err) {
-  bson_t list;
   const bson_t *doc;
   bool ok = true;
   size_t earlier = out->len;
   begin_facet(f, one);
-  bson_append_array_begin(out, one->name, -1, &list);
-  for (uint32_t i = 0; (ok = pipeline_next(one->pipeline, &doc, err)) && doc; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(i, &key, text, sizeof text);
-    if (earlier + list.len + doc->len > RESULT_MAX_BYTES) {
+  struct bson_array list = BSON_ARRAY_BEGIN(out, one->name);
+  while ((ok = pipeline_next(one->pipeline, &doc, err)) && doc) {
+    if (earlier + list.bson->len + doc->len > RESULT_MAX_BYTES) {
       ok =
           error_set(err, 4031700, "the document constructed by $facet exceeds the limit of %d bytes", RESULT_MAX_BYTES);
       break;
     }
-    bson_append_document(&list, key, -1, doc);
+    bson_array_add(&list, doc);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
   return ok;
 }
 

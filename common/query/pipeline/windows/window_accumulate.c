@@ -8,6 +8,7 @@
 // selected by sorted_window.h.
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/query/pipeline/accumulators/ranking.h"
 #include "common/query/pipeline/windows/sorted_window.h"
 #include "common/query/pipeline/windows/window.h"
@@ -159,11 +160,7 @@ static bool run_long(struct sliding *x, struct window_range w) {
 }
 
 static bool joins_in_any_order(const char *name) {
-  static const char *const names[] = {"$sum", "$avg", "$count", "$min", "$max", "$stdDevPop", "$stdDevSamp"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (strcmp(names[i], name) == 0) return true;
-  }
-  return false;
+  return STRING_IS_ONE_OF(name, "$sum", "$avg", "$count", "$min", "$max", "$stdDevPop", "$stdDevSamp");
 }
 
 static bool has_window_above(const struct sliding *x, size_t length) {

@@ -3,6 +3,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 
 enum { SLOW_QUERY_ID = 51803 };
@@ -82,19 +83,15 @@ static void take_inserts(struct entry *x, int64_t documents) {
   x->result = queries_add_inserts(x->all->queries, x->ns, documents) ? SKIP_NONE : SKIP_TOO_MANY_SHAPES;
 }
 
-static void copy_as(bson_t *to, const char *name, const bson_t *from, const char *old_name) {
-  doc_append_field(to, name, from, old_name);
-}
-
 // Takes one statement of update or delete, or one operation of bulkWrite. Redaction also hides the field `multi`.
 static void take_write(struct entry *x, const bson_t *write) {
   bson_t *s = arena_bson(x->arena);
   bool is_bulk = doc_has(write, "filter"), is_update = doc_has(write, is_bulk ? "updateMods" : "u");
-  copy_as(s, "q", write, is_bulk ? "filter" : "q");
-  copy_as(s, "u", write, is_bulk ? "updateMods" : "u");
-  copy_as(s, "collation", write, "collation");
-  if (x->has_values) copy_as(s, "multi", write, "multi");
-  if (x->has_values) copy_as(s, "upsert", write, "upsert");
+  doc_append_field(s, "q", write, is_bulk ? "filter" : "q");
+  doc_append_field(s, "u", write, is_bulk ? "updateMods" : "u");
+  doc_append_field(s, "collation", write, "collation");
+  if (x->has_values) doc_append_field(s, "multi", write, "multi");
+  if (x->has_values) doc_append_field(s, "upsert", write, "upsert");
   (void)statement_of_write(is_update ? WRITE_UPDATE : WRITE_DELETE, x->ns, s, 0, take_statement, x);
 }
 
@@ -117,11 +114,7 @@ static void take_bulk(struct entry *x, const bson_t *command) {
 // --- logs and the profiler ---
 
 static bool is_tool(const char *app_name) {
-  static const char *const tools[] = {"mongodump", "mongorestore", "mongoexport", "mongoimport"};
-  for (size_t i = 0; i < sizeof tools / sizeof *tools; i++) {
-    if (!strcmp(app_name, tools[i])) return true;
-  }
-  return false;
+  return STRING_IS_ONE_OF(app_name, "mongodump", "mongorestore", "mongoexport", "mongoimport");
 }
 
 static bool is_redacted(const bson_t *command) {

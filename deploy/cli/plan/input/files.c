@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/string_list.h"
 #include "deploy/cli/plan/input/unpack.h"
 #include "deploy/cli/plan/input/unsupported.h"
 #include "deploy/cli/test/reading.h"
@@ -120,8 +121,7 @@ static bool skip(const struct position *at, const char *path, const char *reason
 
 // File systems and macOS create these entries by themselves.
 static bool is_system_entry(const char *name) {
-  return !strcmp(name, ".") || !strcmp(name, "..") || !strcmp(name, "lost+found") || !strcmp(name, ".DS_Store") ||
-         !strncmp(name, "._", 2);
+  return STRING_IS_ONE_OF(name, ".", "..", "lost+found", ".DS_Store") || !strncmp(name, "._", 2);
 }
 
 static bool visit_member(void *position, const char *path, struct input *contents, struct error *err);

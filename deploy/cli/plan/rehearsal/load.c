@@ -58,8 +58,7 @@ static const bson_t *create_command(struct arena *a, const struct target *t) {
   static const char *const kept[] = {
       "collation", "timeseries", "clusteredIndex", "expireAfterSeconds", "capped", "size", "max", "viewOn", "pipeline"};
   const bson_t *options = part_at(a, t->spooled->metadata, "options");
-  bson_t *command = arena_bson(a);
-  BSON_APPEND_UTF8(command, "create", t->name.collection);
+  bson_t *command = doc_of_str(a, "create", t->name.collection);
   for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
     doc_append_field(command, NULL, options, kept[i]);
   }

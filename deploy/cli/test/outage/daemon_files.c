@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/invariant.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/workload/outage_files.h"
 #include "deploy/cli/text.h"
@@ -35,11 +36,7 @@ void daemon_files_close(struct daemon_files *f) {
 }
 
 static bool is_setup_command(const char *name) {
-  static const char *const names[] = {"create",      "createIndexes",   "collMod",
-                                      "dropIndexes", "listCollections", "listIndexes"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (!strcmp(name, names[i])) return true;
-  return false;
+  return STRING_IS_ONE_OF(name, "create", "createIndexes", "collMod", "dropIndexes", "listCollections", "listIndexes");
 }
 
 // Returns NULL if there are too many kinds, which can happen because each daemon has its own limit.

@@ -64,9 +64,8 @@ static void find_primary(struct operation *op, struct page_writer *w) {
 }
 
 static const bson_t *insert_command(struct arena *a, int64_t id, const uint8_t session[16], int64_t txn) {
-  bson_t *body = arena_bson(a);
-  BCON_APPEND(body, "insert", COLLECTION, "documents", "[", "{", "_id", BCON_INT64(id), "}", "]", "writeConcern", "{",
-              "w", "majority", "}", "txnNumber", BCON_INT64(txn));
+  bson_t *body = ARENA_BCON(a, "insert", COLLECTION, "documents", "[", "{", "_id", BCON_INT64(id), "}", "]",
+                            "writeConcern", "{", "w", "majority", "}", "txnNumber", BCON_INT64(txn));
   BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   return body;
 }
@@ -138,11 +137,10 @@ static void keep_inserting(struct operation *op, void *writer) {
 
 static bool count(struct operation *op, struct page_writer *w, const struct daemon_state *d, int64_t from, int64_t to,
                   int64_t *n) {
-  bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
   struct error ignored;
-  BCON_APPEND(body, "count", COLLECTION, "query", "{", "_id", "{", "$gte", BCON_INT64(from), "$lt", BCON_INT64(to), "}",
-              "}");
+  bson_t *body = ARENA_BCON(op->arena, "count", COLLECTION, "query", "{", "_id", "{", "$gte", BCON_INT64(from), "$lt",
+                            BCON_INT64(to), "}", "}");
   if (!call(op, w, d, body, CHECK_MS, &reply, &ignored)) return false;
   *n = doc_i64(reply, "n", 0);
   return true;

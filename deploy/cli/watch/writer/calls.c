@@ -38,10 +38,10 @@ const bson_t *writer_call(struct operation *op, struct watch_writer *w, const ch
 }
 
 const bson_t *writer_find(struct operation *op, struct watch_writer *w, const char *collection, const bson_t *filter) {
-  bson_t *body = arena_bson(op->arena);
   struct error ignored;
-  BCON_APPEND(body, "find", BCON_UTF8(collection), "filter", BCON_DOCUMENT(filter), "batchSize", BCON_INT32(INT32_MAX),
-              "singleBatch", BCON_BOOL(true), "$readPreference", "{", "mode", "primaryPreferred", "}");
+  bson_t *body = ARENA_BCON(op->arena, "find", BCON_UTF8(collection), "filter", BCON_DOCUMENT(filter), "batchSize",
+                            BCON_INT32(INT32_MAX), "singleBatch", BCON_BOOL(true), "$readPreference", "{", "mode",
+                            "primaryPreferred", "}");
   return writer_call(op, w, "config", body, CATALOG_MS, &ignored);
 }
 

@@ -37,10 +37,10 @@ static void adopt_chunks(struct watch_writer *w, const bson_t *reply) {
 }
 
 static const bson_t *find_drop_in_oplog(struct operation *op, struct watch_writer *w) {
-  bson_t *body = arena_bson(op->arena);
   struct error ignored;
-  BCON_APPEND(body, "find", "oplog.rs", "filter", "{", "ns", BCON_UTF8(arena_printf(op->arena, "%s.$cmd", w->database)),
-              "o.drop", BCON_UTF8(w->collection), "}", "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
+  bson_t *body = ARENA_BCON(op->arena, "find", "oplog.rs", "filter", "{", "ns",
+                            BCON_UTF8(arena_printf(op->arena, "%s.$cmd", w->database)), "o.drop",
+                            BCON_UTF8(w->collection), "}", "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
   return writer_call(op, w, "local", body, READ_MS, &ignored);
 }
 
