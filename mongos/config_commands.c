@@ -113,9 +113,7 @@ static bool run_list_shards(struct request *r, bson_t *reply, struct error *err)
   size_t n;
   if (!catalog_find(r->op, router_of(r)->config, "shards", &filter, NULL, 0, &docs, &n, err)) return false;
   struct bson_array array = BSON_ARRAY_BEGIN(reply, "shards");
-  for (size_t i = 0; i < n; i++) {
-    bson_array_add(&array, docs[i]);
-  }
+  for (size_t i = 0; i < n; i++) bson_array_add(&array, docs[i]);
   bson_array_end(reply, &array);
   return true;
 }

@@ -127,6 +127,10 @@ size_t arena_held(const struct arena *a) {
   return bytes;
 }
 
+void arena_release(void *a) {
+  arena_free(a);
+}
+
 void arena_cleanup(struct arena **a) {
   arena_free(*a);
   *a = NULL;
@@ -215,14 +219,14 @@ void arena_on_free(struct arena *a, void (*fn)(void *arg), void *arg) {
   a->cleanups = c;
 }
 
-static void destroy_bson(void *arg) {
+void doc_release(void *arg) {
   bson_destroy(arg);
 }
 
 bson_t *arena_bson(struct arena *a) {
   bson_t *b = arena_alloc(a, sizeof *b);
   bson_init(b);
-  arena_on_free(a, destroy_bson, b);
+  arena_on_free(a, doc_release, b);
   return b;
 }
 

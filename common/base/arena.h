@@ -19,6 +19,8 @@ void arena_reset(struct arena *a); // Like arena_free(), but keeps the arena and
 
 // Frees *a. Use it with `__attribute__((cleanup(arena_cleanup)))`.
 void arena_cleanup(struct arena **a);
+// Works like arena_free(), and has the type of a callback, such as that of arena_on_free().
+void arena_release(void *a);
 
 // Returns the bytes that the arena holds, excluding the buffers of documents from arena_bson().
 size_t arena_bytes(const struct arena *a);
@@ -47,6 +49,8 @@ void arena_on_free(struct arena *a, void (*fn)(void *arg), void *arg);
 
 // Returns an empty, growable document that is destroyed with the arena.
 bson_t *arena_bson(struct arena *a) __attribute__((returns_nonnull));
+// Works like bson_destroy(), and has the type of a callback, such as that of map_free().
+void doc_release(void *doc);
 
 // Returns a read-only document over a copy of `data`, which must be well-formed BSON.
 const bson_t *arena_bson_copy(struct arena *a, const uint8_t *data, size_t len) __attribute__((returns_nonnull));

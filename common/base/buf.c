@@ -79,6 +79,10 @@ void buf_free(struct buf *b) {
   *b = (struct buf){0};
 }
 
+void buf_release(void *b) {
+  buf_free(b);
+}
+
 void buf_cleanup(struct buf *b) {
   buf_free(b);
 }

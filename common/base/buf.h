@@ -27,6 +27,7 @@ uint8_t *buf_reserve(struct buf *b, size_t n); // room for n more bytes; returns
 void buf_clear(struct buf *b);                 // len = 0, memory kept
 void buf_free(struct buf *b);                  // back to all zero
 const char *buf_str(const struct buf *b);      // "" when empty
+void buf_release(void *b);                     // buf_free() as a callback, such as that of arena_on_free()
 void buf_cleanup(struct buf *b);               // for __attribute__((cleanup(buf_cleanup)))
 
 // One zeroed object, the caller's to free(). Never NULL: without memory the process ends.

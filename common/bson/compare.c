@@ -162,15 +162,3 @@ int doc_compare(const bson_t *a, const bson_t *b) {
 int doc_compare_values(const bson_t *a, const bson_t *b) {
   return compare_fields(NULL, elements_of(a), elements_of(b), false);
 }
-
-int doc_compare_pattern(const bson_t *a, const bson_t *b, const bson_t *pattern) {
-  bson_iter_t x, y, p;
-  if (!bson_iter_init(&x, a) || !bson_iter_init(&y, b) || !bson_iter_init(&p, pattern)) return 0;
-  for (;;) {
-    bool more_x = bson_iter_next(&x), more_y = bson_iter_next(&y);
-    if (!more_x || !more_y) return (int)more_x - (int)more_y;
-    bool descending = bson_iter_next(&p) && iter_is_number(&p) && iter_i64(&p) < 0;
-    int order = value_compare(bson_iter_value(&x), bson_iter_value(&y));
-    if (order) return descending ? -order : order;
-  }
-}

@@ -17,7 +17,5 @@ bool value_equal(const bson_value_t *a, const bson_value_t *b);
 int value_compare_by(const struct collation *c, const bson_value_t *a, const bson_value_t *b);
 int doc_compare(const bson_t *a, const bson_t *b);        // Compares field by field, including the names.
 int doc_compare_values(const bson_t *a, const bson_t *b); // Compares like index keys, ignoring the names.
-// Compares the values of two index keys in the directions of a key pattern such as {a: 1, b: -1}.
-int doc_compare_pattern(const bson_t *a, const bson_t *b, const bson_t *pattern);
 
 #endif

@@ -421,6 +421,13 @@ bson_t *arena_bcon(struct arena *a, ...) {
   return out;
 }
 
+bool doc_same_names(const bson_t *a, const bson_t *b) {
+  bson_iter_t x = doc_iter(a), y = doc_iter(b);
+  while (bson_iter_next(&x))
+    if (!bson_iter_next(&y) || strcmp(bson_iter_key(&x), bson_iter_key(&y)) != 0) return false;
+  return !bson_iter_next(&y);
+}
+
 bool doc_equal_bytes(const bson_t *a, const bson_t *b) {
   return a->len == b->len && !memcmp(bson_get_data(a), bson_get_data(b), a->len);
 }

@@ -145,6 +145,8 @@ static inline bson_t *doc_begin(bson_t *parent, const char *name, bson_t *storag
 
 // Byte-for-byte equality of two documents.
 bool doc_equal_bytes(const bson_t *a, const bson_t *b);
+// Returns whether two documents have the same field names in the same order.
+bool doc_same_names(const bson_t *a, const bson_t *b);
 
 // Text for messages and logs, as MongoDB's shell-like form `{ a: 1, b: MinKey }`.
 const char *doc_text(struct arena *a, const bson_t *doc);

@@ -3,14 +3,10 @@
 
 #include "common/bson/elements.h"
 
-static void free_buf(void *b) {
-  buf_free(b);
-}
-
 struct buf *arena_buf(struct arena *a, size_t bytes) {
   struct buf *b = arena_zalloc(a, sizeof *b);
   (void)buf_reserve(b, bytes);
-  arena_on_free(a, free_buf, b);
+  arena_on_free(a, buf_release, b);
   return b;
 }
 

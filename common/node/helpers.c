@@ -59,13 +59,9 @@ struct collection *collection_hold(struct arena *a, struct collection *c) {
   return c;
 }
 
-static void free_child(void *arg) {
-  arena_free(arg);
-}
-
 struct arena *arena_child(struct arena *parent) {
   struct arena *child = arena_new();
-  arena_on_free(parent, free_child, child);
+  arena_on_free(parent, arena_release, child);
   arena_holds_arena(parent, child);
   return child;
 }

@@ -38,11 +38,8 @@ int64_t failover_duration_ms(const struct repl *r) {
 
 // Negative: the configuration has no such member.
 static double priority_of(const struct repl *r, const char *host) {
-  struct config_walk walk = {0};
   struct config_member m;
-  while (config_next_member(r->config, &walk, &m))
-    if (!strcmp(m.host, host)) return m.priority;
-  return -1;
+  return config_find_member(r->config, host, &m) ? m.priority : -1;
 }
 
 static bool frozen(const struct repl *r) {

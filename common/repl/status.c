@@ -164,11 +164,8 @@ static void append_optimes(const struct repl *r, bson_t *reply) {
 }
 
 static int32_t config_id(const struct repl *r, const char *host) {
-  struct config_walk walk = {0};
   struct config_member m;
-  while (config_next_member(r->config, &walk, &m))
-    if (!strcmp(m.host, host)) return m.id;
-  return -1;
+  return config_find_member(r->config, host, &m) ? m.id : -1;
 }
 
 // Whoever is not primary gets its entries from the one that is.

@@ -49,9 +49,7 @@ void catalog_log_rows(struct operation *op, struct replica_set *config, const ch
                       const bson_t *const *rows, size_t n) {
   bson_t *insert = doc_of_str(op->arena, "insert", collection);
   struct bson_array docs = BSON_ARRAY_BEGIN(insert, "documents");
-  for (size_t i = 0; i < n; i++) {
-    bson_array_add(&docs, rows[i]);
-  }
+  for (size_t i = 0; i < n; i++) bson_array_add(&docs, rows[i]);
   bson_array_end(insert, &docs);
   bson_append_bool(insert, "ordered", -1, false);
   append_majority(insert);

@@ -46,11 +46,7 @@ static bool ensure_index(struct config_server *cs, struct write *w, const struct
 }
 
 static bool find_version(struct config_server *cs, struct arena *a, const bson_t **doc) {
-  bson_t filter = BSON_INITIALIZER;
-  bson_append_int32(&filter, "_id", -1, 1);
-  bool found = local_find_one(&cs->node, a, "config.version", &filter, doc);
-  bson_destroy(&filter);
-  return found;
+  return local_find_one(&cs->node, a, "config.version", doc_of_int32(a, "_id", 1), doc);
 }
 
 bool setup_cluster_id(struct config_server *cs, bson_oid_t *id) {

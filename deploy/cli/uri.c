@@ -18,7 +18,7 @@ struct parser {
   struct error *err;
 };
 
-static const char *percent_decoded(struct arena *a, const char *s, size_t len) {
+const char *uri_decode(struct arena *a, const char *s, size_t len) {
   char *decoded = arena_strndup(a, s, len), *to = decoded;
   for (const char *from = decoded; *from; from++) {
     bool encoded = *from == '%' && isxdigit((unsigned char)from[1]) && isxdigit((unsigned char)from[2]);
@@ -80,7 +80,7 @@ static bool read_uri_options(struct parser *p, char *query) {
     char *value = strchr(pair, '=');
     if (!value) return error_set(p->err, ERR_BadValue, "--uri: an option must have the form name=value.");
     *value++ = 0;
-    if (!read_uri_option(p, pair, percent_decoded(p->arena, value, strlen(value)))) return false;
+    if (!read_uri_option(p, pair, uri_decode(p->arena, value, strlen(value)))) return false;
   }
   return true;
 }
@@ -104,13 +104,13 @@ static bool read_uri(struct parser *p, const char *uri) {
     return error_set(p->err, ERR_BadValue,
                      "--uri: write credentials as USER:PASSWORD@, with special characters percent-encoded.");
   if (at) {
-    p->uri->user = percent_decoded(a, uri, (size_t)(colon - uri));
-    p->uri->password = percent_decoded(a, colon + 1, (size_t)(at - colon - 1));
+    p->uri->user = uri_decode(a, uri, (size_t)(colon - uri));
+    p->uri->password = uri_decode(a, colon + 1, (size_t)(at - colon - 1));
     uri = at + 1;
   }
   read_hosts(p, arena_strndup(a, uri, (size_t)(path - uri)));
   if (!p->uri->n_hosts) return error_set(p->err, ERR_BadValue, "--uri: the host is missing.");
-  p->uri->auth_source = query - path > 1 ? percent_decoded(a, path + 1, (size_t)(query - path - 1)) : "admin";
+  p->uri->auth_source = query - path > 1 ? uri_decode(a, path + 1, (size_t)(query - path - 1)) : "admin";
   return read_uri_options(p, arena_strdup(a, *query ? query + 1 : ""));
 }
 

@@ -19,6 +19,8 @@ struct uri {
 bool uri_parse(struct arena *a, const char *text, struct uri *uri, struct error *err);
 // Replaces the TLS settings with those among the security_options `o`. Ignores a key file.
 bool uri_use_tls(struct arena *a, const struct options *o, struct uri *uri, struct error *err);
+// Returns a copy of the first `len` bytes of `s` in which each %XX is replaced by its byte.
+const char *uri_decode(struct arena *a, const char *s, size_t len);
 // Fails with InvalidReplicaSetConfig if the URI has replicaSet, and the host's reply to hello does not name that set.
 bool uri_check_hello(const struct uri *uri, const char *host, const bson_t *hello, struct error *err);
 // Does the same, but first sends hello if the URI has replicaSet. May yield.

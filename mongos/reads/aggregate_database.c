@@ -24,10 +24,8 @@ static bool rows_of_array(struct arena *a, const bson_t *array, struct rows *out
   out->docs = arena_alloc(a, (bson_count_keys(array) + 1) * sizeof *out->docs);
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
-    uint32_t len;
-    const uint8_t *data;
-    bson_iter_document(&it, &len, &data);
-    out->docs[out->n++] = arena_bson_view(a, data, len);
+    const bson_t *doc = ITER_DOC(&it);
+    out->docs[out->n++] = arena_bson_view(a, bson_get_data(doc), doc->len);
   }
   return true;
 }

@@ -53,15 +53,11 @@ struct capture *capture_new_whole(const struct collection *collection) {
   return c;
 }
 
-static void free_id(void *p) {
-  bson_destroy(p);
-}
-
 void capture_free(struct capture *c) {
   if (!c) return;
   for (bson_t *r; (r = capture_take_record(c));) bson_destroy(r);
-  map_free(c->changed, free_id);
-  map_free(c->batch, free_id);
+  map_free(c->changed, doc_release);
+  map_free(c->batch, doc_release);
   id_set_free(&c->known);
   arena_free(c->keys);
   arena_free(c->scratch);

@@ -19,12 +19,8 @@
 
 enum { MAX_NOTED = 10000 }; // looked up while writes wait
 
-static void free_id(void *p) {
-  bson_destroy(p);
-}
-
 void recipient_ids_free(struct migration_recipient *r) {
-  if (r->met_ids) map_free(r->met_ids, free_id);
+  if (r->met_ids) map_free(r->met_ids, doc_release);
 }
 
 void recipient_ids_note(struct migration_recipient *r, const struct collection *c, const bson_value_t *id) {

@@ -26,14 +26,10 @@ static bool send_command(struct remotes *r, struct channel *c, const struct remo
   return ok;
 }
 
-static void free_message(void *arg) {
-  buf_free(arg);
-}
-
 // Parses a reply, which then belongs to the arena.
 static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, const bson_t **reply, struct error *err) {
   struct buf *held = arena_memdup(a, &bytes, sizeof bytes);
-  arena_on_free(a, free_message, held);
+  arena_on_free(a, buf_release, held);
   struct message *m = arena_alloc(a, sizeof *m);
   if (!message_parse(a, held->data, held->len, m, err)) return false;
   if (m->response_to != request_id || m->opcode != OP_MSG) {

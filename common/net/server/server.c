@@ -149,7 +149,7 @@ static bool listen_on_name(struct server *s, const char *name, int *port, bool b
   return listening || listen_error(*port, option, name, rc, err);
 }
 
-static void close_listeners(struct server *s) {
+void server_stop_accepting(struct server *s) {
   buffers_close(&s->buffers);
   for (size_t i = 0; i < s->n_listeners; i++) {
     uv_handle_t *handle = (uv_handle_t *)&s->listeners[i].tcp;
@@ -201,7 +201,7 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
   client_cuts_observe(apply_client_cuts, s);
   for (size_t i = 0; i < o->n_bind_ips; i++) {
     if (listen_on_name(s, o->bind_ips[i], &s->port, false, err)) continue;
-    close_listeners(s);
+    server_stop_accepting(s);
     log_error("NETWORK", "Failed to set up listener", "error:e", err);
     return NULL;
   }
@@ -266,10 +266,6 @@ size_t server_connections_left(const struct server *s) {
   return most > connections_counted(s) ? most - connections_counted(s) : 0;
 }
 
-void server_stop_accepting(struct server *s) {
-  close_listeners(s);
-}
-
 static void each_connection(struct server *s, void (*fn)(struct connection *c, int32_t code), int32_t code) {
   struct connection *next;
   for (struct connection *c = s->connections; c; c = next) {
@@ -289,7 +285,7 @@ static void end_request(struct connection *c, int32_t code) {
 void server_close(struct operation *op, struct server *s, int32_t code, int64_t grace_ms) {
   s->closing = true;
   s->closing_code = code;
-  close_listeners(s);
+  server_stop_accepting(s);
   each_connection(s, end_request, code);
   struct error err;
   int64_t until = loop_now_ms(op->loop) + grace_ms;

@@ -108,9 +108,7 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
   bson_t description, *about = arena_bson(a);
   BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
   struct bson_array list = BSON_ARRAY_BEGIN(&description, "indexes");
-  for (size_t i = 0; i < n; i++) {
-    bson_array_add(&list, specs[i]);
-  }
+  for (size_t i = 0; i < n; i++) bson_array_add(&list, specs[i]);
   bson_array_end(&description, &list);
   bson_append_document_end(about, &description);
   struct change_list *l = write_changes(w);

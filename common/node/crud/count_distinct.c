@@ -101,9 +101,7 @@ static bool add_reached(void *ctx, const bson_value_t *v) {
   struct distinct *d = ctx;
   if (!v) return true;
   if (v->value_type != BSON_TYPE_ARRAY) return add_value(d, v);
-  bson_t array;
-  if (!bson_init_static(&array, v->value.v_doc.data, v->value.v_doc.data_len)) return true;
-  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     if (!add_value(d, bson_iter_value(&it))) return false;
   }
   return true;

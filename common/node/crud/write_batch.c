@@ -453,7 +453,7 @@ static void append_error(struct batch *b, size_t i, const struct error *err) {
   reply_append_write_error(b->write_errors, b->n_errors++, (int32_t)i, err);
 }
 
-static enum outcome record_error(struct batch *b, size_t i, size_t total, struct error *err) {
+enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error *err) {
   if (b->transaction) transaction_fail(b->transaction);
   // A router runs an update that moves a document to another shard alone and expects the command itself to fail.
   bool moves_alone = err->code == ERR_WouldChangeOwningShard && total == 1;
@@ -472,10 +472,6 @@ static enum outcome record_error(struct batch *b, size_t i, size_t total, struct
     return OUTCOME_STOP;
   }
   return b->ordered || b->transaction ? OUTCOME_STOP : OUTCOME_FAILED;
-}
-
-enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error *err) {
-  return record_error(b, i, total, err);
 }
 
 static const bson_t *nothing_done(const struct batch *b) {
@@ -544,7 +540,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     if (b->access->replaced && !b->acted && (step == STEP_DONE || step == STEP_FAILED)) step = STEP_AGAIN;
     switch (step) {
     case STEP_DONE: return OUTCOME_DONE;
-    case STEP_FAILED: return record_error(b, i, total, err);
+    case STEP_FAILED: return batch_refuse(b, i, total, err);
     case STEP_WAIT:
       if (!batch_view_build_own(b) && !batch_wait(b, err)) return OUTCOME_ABORT;
       break;
@@ -552,9 +548,9 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
       if (!batch_work(b, err)) return OUTCOME_ABORT;
       break;
     case STEP_AGAIN:
-      if (!b->partly && ++rechecks > MAX_RECHECKS) return record_error(b, i, total, err);
+      if (!b->partly && ++rechecks > MAX_RECHECKS) return batch_refuse(b, i, total, err);
       if (check_again(b, err)) break;
-      return error_is_stale(err->code) || err->code == ERR_QueryPlanKilled ? record_error(b, i, total, err)
+      return error_is_stale(err->code) || err->code == ERR_QueryPlanKilled ? batch_refuse(b, i, total, err)
                                                                            : OUTCOME_ABORT;
     }
   }

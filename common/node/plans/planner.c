@@ -178,13 +178,6 @@ static void plan_use(struct arena *a, const struct candidate *from, struct plan 
   if (from->split && !out->empty) plan_split(a, out, from->split);
 }
 
-static bool fits_index(const bson_t *end, const bson_t *key) {
-  bson_iter_t x = doc_iter(end);
-  for (bson_iter_t y = doc_iter(key); bson_iter_next(&y);)
-    if (!bson_iter_next(&x) || strcmp(bson_iter_key(&x), bson_iter_key(&y)) != 0) return false;
-  return !bson_iter_next(&x);
-}
-
 static struct key encode_end(struct arena *a, const bson_t *end, const struct index_form *f) {
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
   if (!end) return (struct key){0};
@@ -206,7 +199,7 @@ static bool has_strings(const bson_t *end) {
 static bool plan_ends(struct arena *a, const struct query *q, const struct index_form *f, struct plan *p,
                       struct error *err) {
   bool other = !collation_same(q->options.collation, f->collation) && (has_strings(q->min) || has_strings(q->max));
-  if (other || f->type == &wildcard_type || !fits_index(q->min ? q->min : q->max, p->index_key))
+  if (other || f->type == &wildcard_type || !doc_same_names(q->min ? q->min : q->max, p->index_key))
     return error_set(err, 51174, "The index chosen is not compatible with min/max");
   struct key_range *range = arena_alloc(a, sizeof *range);
   *range = (struct key_range){encode_end(a, q->min, f), encode_end(a, q->max, f)};

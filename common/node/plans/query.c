@@ -67,21 +67,13 @@ bool query_parse_hint(struct arena *a, const bson_t *command, struct query *out,
   return true;
 }
 
-static bool same_fields(const bson_t *a, const bson_t *b) {
-  bson_iter_t x = doc_iter(a);
-  bson_iter_t y = doc_iter(b);
-  while (bson_iter_next(&x))
-    if (!bson_iter_next(&y) || strcmp(bson_iter_key(&x), bson_iter_key(&y)) != 0) return false;
-  return !bson_iter_next(&y);
-}
-
 bool query_parse_ends(struct arena *a, const bson_t *command, struct query *out, struct error *err) {
   if (!optional_doc(a, command, "min", false, &out->min, err) ||
       !optional_doc(a, command, "max", false, &out->max, err))
     return false;
   if (out->min && bson_empty(out->min)) out->min = NULL;
   if (out->max && bson_empty(out->max)) out->max = NULL;
-  return !out->min || !out->max || same_fields(out->min, out->max) ||
+  return !out->min || !out->max || doc_same_names(out->min, out->max) ||
          error_set(err, 51176, "min and max must have the same field names");
 }
 

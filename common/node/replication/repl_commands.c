@@ -132,11 +132,8 @@ static bool abort_catch_up_run(struct request *r, bson_t *reply, struct error *e
 }
 
 static bool has_member(const struct repl *r, const char *host) {
-  struct config_walk walk = {0};
   struct config_member m;
-  while (config_next_member(repl_config(r), &walk, &m))
-    if (!strcmp(m.host, host)) return true;
-  return false;
+  return config_find_member(repl_config(r), host, &m);
 }
 
 // Members follow the primary: what asks for that has it already.

@@ -61,14 +61,10 @@ bool expr_truthy(const bson_value_t *v) {
   return !value_is_nullish(v) && value_truthy(v);
 }
 
-static void free_bytes(void *bytes) {
-  buf_free(bytes);
-}
-
 struct buf *expr_writer_begin(struct evaluation *v) {
   enum { TYPICAL_BYTES = 100 };
   struct buf *bytes = arena_zalloc(v->scratch, sizeof *bytes);
-  arena_on_free(v->scratch, free_bytes, bytes);
+  arena_on_free(v->scratch, buf_release, bytes);
   (void)buf_reserve(bytes, TYPICAL_BYTES);
   (void)writer_begin(bytes);
   return bytes;

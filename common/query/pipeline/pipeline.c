@@ -23,13 +23,9 @@ bson_value_t stage_option(const struct stage *s, const char *name) {
   return found;
 }
 
-static void free_arena(void *arena) {
-  arena_free(arena);
-}
-
 struct arena *stage_arena(const struct stage *s) {
   struct arena *a = arena_new();
-  arena_on_free(s->pipeline->arena, free_arena, a);
+  arena_on_free(s->pipeline->arena, arena_release, a);
   arena_holds_arena(s->pipeline->arena, a);
   return a;
 }

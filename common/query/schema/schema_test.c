@@ -184,8 +184,7 @@ bool schema_pattern_holds(const struct rule *r, const bson_value_t *v) {
 // --- arrays ---
 
 int64_t schema_count(const bson_value_t *v) {
-  int64_t n = 0;
-  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
+  int64_t n = (int64_t)value_count(v);
   return n;
 }
 

@@ -8,8 +8,6 @@
 
 // --- as MongoDB's log has it ---
 
-static void fill(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out);
-
 static void fill_fields(const bson_iter_t *names, struct field_finder *after, bson_t *out) {
   bson_iter_t it, value;
   bool ok = bson_iter_recurse(names, &it);
@@ -36,11 +34,11 @@ static void fill_below(struct arena *a, const bson_iter_t *it, struct field_find
   const bson_t *outline = ITER_DOC(it);
   if (!find_below(after, bson_iter_key(it) + 1, &value)) return;
   bson_t *part = DOC_BEGIN(out, bson_iter_key(it));
-  fill(a, outline, &value, part);
+  outline_diff(a, outline, &value, part);
   bson_append_document_end(out, part);
 }
 
-static void fill(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out) {
+void outline_diff(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out) {
   bson_iter_t it, value;
   struct field_finder fields = {0};
   if (!bson_iter_init(&it, outline) || !bson_iter_init(&fields.begin, after)) return;
@@ -56,10 +54,6 @@ static void fill(struct arena *a, const bson_t *outline, const bson_t *after, bs
       doc_append_iter(out, name, &value);
   }
   field_finder_free(&fields);
-}
-
-void outline_diff(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out) {
-  fill(a, outline, after, out);
 }
 
 // --- the values alone ---

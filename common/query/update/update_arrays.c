@@ -45,13 +45,9 @@ static struct list list_of(struct arena *a, struct budget *b, const bson_value_t
   return l;
 }
 
-static void free_bytes(void *bytes) {
-  buf_free(bytes);
-}
-
 static bson_value_t list_value(const struct list *l, struct budget *b) {
   struct buf *bytes = arena_zalloc(l->arena, sizeof *bytes);
-  arena_on_free(l->arena, free_bytes, bytes);
+  arena_on_free(l->arena, buf_release, bytes);
   size_t start = writer_begin(bytes);
   for (size_t i = 0; i < l->n && budget_check(b, NULL); i++) {
     char text[ARRAY_KEY_BYTES];

@@ -42,11 +42,8 @@ bool addresses_have_moved(const bson_t *config) {
 }
 
 static bool names_host(const bson_t *config, const char *host) {
-  struct config_walk walk = {0};
   struct config_member m;
-  while (config_next_member(config, &walk, &m))
-    if (!strcmp(m.host, host)) return true;
-  return false;
+  return config_find_member(config, host, &m);
 }
 
 static bool names_minority(const struct repl *r) {

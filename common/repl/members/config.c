@@ -107,10 +107,8 @@ void config_reload(struct repl *r, struct arena *a) {
 bool config_learn_removal(struct repl *r, const bson_t *told) {
   const char *set = doc_str(told, "_id", "");
   if (!r->config || strcmp(set, r->set_name) != 0 || !config_is_newer(told, r->config)) return false;
-  struct config_walk walk = {0};
   struct config_member m;
-  while (config_next_member(told, &walk, &m))
-    if (!strcmp(m.host, r->self)) return false;
+  if (config_find_member(told, r->self, &m)) return false;
   take_over(r, told, false);
   return true;
 }

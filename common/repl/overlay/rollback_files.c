@@ -36,12 +36,8 @@ struct lost_writes {
 
 // --- collecting ---
 
-static void free_document(void *doc) {
-  bson_destroy(doc);
-}
-
 static void free_collection(void *collection) {
-  map_free(((struct lost_collection *)collection)->documents, free_document);
+  map_free(((struct lost_collection *)collection)->documents, doc_release);
 }
 
 static void free_lost(void *lost) {

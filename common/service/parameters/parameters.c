@@ -88,7 +88,7 @@ static bool is_int64(const char *name) {
 static void append_value(bson_t *to, const char *field, const char *name, const struct parameter *p) {
   if (p->list) {
     struct bson_array array = BSON_ARRAY_BEGIN(to, field);
-    for (unsigned i = 0, n = 0; p->list->names[i]; i++) {
+    for (unsigned i = 0; p->list->names[i]; i++) {
       if (!(p->list->selected & 1U << i)) continue;
       bson_array_add_str(&array, p->list->names[i]);
     }

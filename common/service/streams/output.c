@@ -32,10 +32,6 @@ struct stream_output {
   bool drained;          // the stages have returned everything after that
 };
 
-static void free_arena(void *a) {
-  arena_free(a);
-}
-
 static void free_slices(void *output) {
   struct stream_output *o = output;
   buf_free(&o->slices);
@@ -142,7 +138,7 @@ struct stream_output *stream_output_new(struct request *r, struct arena *a, stru
                                         const struct event_source *source, struct error *err) {
   struct stream_output *o = arena_zalloc(a, sizeof *o);
   *o = (struct stream_output){.arena = a, .row = arena_new(), .spec = spec, .start = spec->start, .source = *source};
-  arena_on_free(a, free_arena, o->row);
+  arena_on_free(a, arena_release, o->row);
   arena_on_free(a, free_slices, o);
   return parse_stages(o, r, d, stages, err) ? o : NULL;
 }
@@ -167,7 +163,7 @@ static bool split(struct stream_output *o, const bson_t **doc, struct error *err
                      (*doc)->len, EVENT_MAX_BYTES);
   if (!o->split) {
     o->split = arena_new();
-    arena_on_free(o->arena, free_arena, o->split);
+    arena_on_free(o->arena, arena_release, o->split);
   }
   arena_reset(o->split);
   if (!event_split(o->split, *doc, &o->parts, &o->n_parts, err)) return false;

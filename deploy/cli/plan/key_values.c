@@ -214,16 +214,12 @@ static bool newest_set_extremes(const struct study *s, const struct sorted_key *
   return steps_are_monotonic(rises, falls, others);
 }
 
-static void free_bytes(void *bytes) {
-  buf_free(bytes);
-}
-
 void key_values_build(struct arena *a, const struct study *s, const struct proposal *p, struct key_values *out) {
   struct buf *bytes = arena_zalloc(a, sizeof *bytes);
   struct sorted_key *keys = arena_alloc(a, s->n_documents * sizeof *keys);
   struct correlation order = {0};
   double recent_in_old_values = 0, documents = (double)s->sample.documents;
-  arena_on_free(a, free_bytes, bytes);
+  arena_on_free(a, buf_release, bytes);
   for (size_t d = 0; d < s->n_documents; d++) {
     size_t start = bytes->len;
     for (size_t i = 0; i < p->key.n; i++) {

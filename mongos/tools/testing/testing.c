@@ -28,10 +28,6 @@ struct testing *testing_new(struct router *rt) {
   return t;
 }
 
-static void free_document(void *doc) {
-  bson_destroy(doc);
-}
-
 // A router of a run may be restarted. A router that stands in for a server saves its records at each report instead.
 static void save_records(const struct tracker *tracker) {
   bool is_empty = tracker->records->operations == 0 && map_count(tracker->records->findings) == 0;
@@ -47,7 +43,7 @@ void testing_free(struct testing *t) {
   if (t == NULL) return;
   save_records(t->tracker);
   tracker_free(t->tracker);
-  map_free(t->views, free_document);
+  map_free(t->views, doc_release);
   map_free(t->transactions, observed_transaction_free);
   map_free(t->creating, free);
   map_free(t->spreads, free);

@@ -1,7 +1,6 @@
 // Lists the collections below a path. A directory can also hold reports and other copies of the dump, so only one kind
 // of its files counts: the .bson files, or else the mongodump archives, or else the contents of its bundles, or else
 // the JSON exports.
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +10,7 @@
 #include "deploy/cli/plan/input/unpack.h"
 #include "deploy/cli/plan/input/unsupported.h"
 #include "deploy/cli/test/reading.h"
+#include "deploy/cli/uri.h"
 
 enum file_kind { FILE_BSON, FILE_METADATA, FILE_ARCHIVE, FILE_EXPORT, FILE_KINDS };
 
@@ -38,18 +38,6 @@ static const char *export_stem(struct arena *a, const char *path) {
   const char *stem = NULL;
   for (size_t i = 0; !stem && i < sizeof suffixes / sizeof *suffixes; i++) stem = path_stem(a, path, suffixes[i]);
   return stem;
-}
-
-// mongodump writes the special characters of a collection's name as %XX.
-static const char *unescaped(struct arena *a, const char *name) {
-  char *copy = arena_strdup(a, name), *to = copy;
-  for (const char *c = name; *c; c++) {
-    bool escape = *c == '%' && isxdigit((unsigned char)c[1]) && isxdigit((unsigned char)c[2]);
-    *to++ = (char)(escape ? strtol((char[]){c[1], c[2], 0}, NULL, 16) : *c);
-    if (escape) c += 2;
-  }
-  *to = 0;
-  return copy;
 }
 
 // The database has the name of the file's directory. At the top of a bundle such as shop.tar.gz, it is guessed as shop.
@@ -135,7 +123,8 @@ static void add_file(struct dump *d, const char *path, enum dump_format format, 
 }
 
 static struct dump_collection *add_dumped(struct dump *d, const struct listed_file *f) {
-  const char *name = unescaped(d->arena, basename(f->stem));
+  const char *escaped = basename(f->stem); // mongodump writes the special characters of a collection's name as %XX
+  const char *name = uri_decode(d->arena, escaped, strlen(escaped));
   if (f->metadata) name = doc_str(f->metadata, "collectionName", name); // mongodump shortens the names of long files
   struct dump_collection *c = dump_add(d, f->db, name);
   c->metadata = f->metadata;

@@ -242,7 +242,6 @@ static void compound_keys_and_prefixes(void **state) {
   key_append_doc(&by, y, pattern);
   struct key kx = {bx.data, bx.len}, ky = {by.data, by.len};
   assert_true(key_compare(kx, ky) < 0);
-  assert_true(doc_compare_pattern(x, y, pattern) < 0);
   struct buf bp = {0};
   bson_value_t one = value_int32(1);
   key_append(&bp, &one, false);
