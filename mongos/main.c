@@ -167,10 +167,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   transactions_leave(r, reply, err);
   if (!rt->hooks->finish(r, reply, &err)) gone = true;
   if (retry_helps(r, reply, err)) {
-    bson_t labels;
-    bson_append_array_begin(reply, "errorLabels", -1, &labels);
-    bson_append_utf8(&labels, "0", 1, "RetryableWriteError", -1);
-    bson_append_array_end(reply, &labels);
+    BCON_APPEND(reply, "errorLabels", "[", "RetryableWriteError", "]");
   }
   if (gone) {
     bson_reinit(reply); // there is nobody to answer

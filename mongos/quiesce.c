@@ -74,11 +74,9 @@ static struct running running_now(const struct router *rt) {
 }
 
 static bool has_open_transactions(const struct router *rt) {
-  bson_t status = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t status = BSON_INITIALIZER;
   router_transactions_status(rt->transactions, &status);
-  bool open = doc_i64(&status, "currentOpen", 0) > 0;
-  bson_destroy(&status);
-  return open;
+  return doc_i64(&status, "currentOpen", 0) > 0;
 }
 
 static bool has_pinned_clients(const struct router *rt) {

@@ -123,10 +123,7 @@ static void append_labels(struct node *n, const struct request *r, bson_t *reply
   if (!err && r->autocommit_given && !(r->command->flags & CMD_ENDS_TRANSACTION)) return; // only its end has a concern
   const char *label = label_of(n, r, code_of_reply(reply, err));
   if (!label) return;
-  bson_t labels;
-  BSON_APPEND_ARRAY_BEGIN(reply, "errorLabels", &labels);
-  BSON_APPEND_UTF8(&labels, "0", label);
-  bson_append_array_end(reply, &labels);
+  BCON_APPEND(reply, "errorLabels", "[", BCON_UTF8(label), "]");
 }
 
 static bool is_from_daemon(const struct request *r) {

@@ -108,11 +108,9 @@ void sorter_keep_metadata(struct sorter *x, struct metadata *m) {
 static bool add_document(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
   struct key bytes = {bson_get_data(doc), doc->len};
   if (!x->metadata) return add_entry(x, key, bytes, NULL, err);
-  bson_t metadata = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t metadata = BSON_INITIALIZER;
   metadata_write(x->metadata, &metadata);
-  bool ok = add_entry(x, key, bytes, &metadata, err);
-  bson_destroy(&metadata);
-  return ok;
+  return add_entry(x, key, bytes, &metadata, err);
 }
 
 static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {

@@ -242,8 +242,6 @@ bool sessions_only_there(struct error *err) {
 void session_append_new(bson_t *reply) {
   uint8_t uuid[16];
   uuid_new(uuid);
-  bson_t *id = DOC_BEGIN(reply, "id");
-  doc_append_uuid(id, "id", uuid);
-  bson_append_document_end(reply, id);
+  BCON_APPEND(reply, "id", "{", "id", BCON_UUID(uuid), "}");
   BSON_APPEND_INT32(reply, "timeoutMinutes", TIMEOUT_MINUTES);
 }

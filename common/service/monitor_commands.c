@@ -17,9 +17,7 @@ static bool plan_cache_clear_run(struct request *r, bson_t *reply, struct error 
 static bool features_run(struct request *r, bson_t *reply, struct error *err) {
   bson_oid_t id;
   bson_oid_init(&id, NULL);
-  bson_t *js = DOC_BEGIN(reply, "js");
-  BSON_APPEND_BOOL(js, "utf8", true);
-  bson_append_document_end(reply, js);
+  BCON_APPEND(reply, "js", "{", "utf8", BCON_BOOL(true), "}");
   BSON_APPEND_INT64(reply, "oidMachine", id.bytes[4] << 16 | id.bytes[5] << 8 | id.bytes[6]);
   return true;
 }

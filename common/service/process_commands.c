@@ -41,11 +41,7 @@ static void append_line(void *ctx, const char *line, size_t len) {
 }
 
 static void append_names(bson_t *reply) {
-  bson_t array;
-  BSON_APPEND_ARRAY_BEGIN(reply, "names", &array);
-  BSON_APPEND_UTF8(&array, "0", "global");
-  BSON_APPEND_UTF8(&array, "1", "startupWarnings");
-  bson_append_array_end(reply, &array);
+  BCON_APPEND(reply, "names", "[", "global", "startupWarnings", "]");
 }
 
 static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
@@ -91,13 +87,8 @@ static bool ping_run(struct request *r, bson_t *reply, struct error *err) {
 static void append_version_array(bson_t *reply) {
   int parts[3] = {0};
   (void)sscanf(shardlet_version, "%d.%d.%d", &parts[0], &parts[1], &parts[2]);
-  bson_t array;
-  BSON_APPEND_ARRAY_BEGIN(reply, "versionArray", &array);
-  BSON_APPEND_INT32(&array, "0", parts[0]);
-  BSON_APPEND_INT32(&array, "1", parts[1]);
-  BSON_APPEND_INT32(&array, "2", parts[2]);
-  BSON_APPEND_INT32(&array, "3", 0);
-  bson_append_array_end(reply, &array);
+  BCON_APPEND(reply, "versionArray", "[", BCON_INT32(parts[0]), BCON_INT32(parts[1]), BCON_INT32(parts[2]),
+              BCON_INT32(0), "]");
 }
 
 static bool build_info_run(struct request *r, bson_t *reply, struct error *err) {

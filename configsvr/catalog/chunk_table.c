@@ -16,11 +16,9 @@ struct walk {
 };
 
 static const struct index *index_by_fields(struct collection *c, const char *const *fields) {
-  bson_t key = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t key = BSON_INITIALIZER;
   for (; *fields; fields++) bson_append_int32(&key, *fields, -1, 1);
-  const struct index *i = collection_index_by_key(c, &key);
-  bson_destroy(&key);
-  return i;
+  return collection_index_by_key(c, &key);
 }
 
 static const char *const by_min[] = {"uuid", "min", NULL};

@@ -35,14 +35,12 @@ static const struct index_spec indexes[] = {
 };
 
 static bool ensure_index(struct config_server *cs, struct write *w, const struct index_spec *s, struct error *err) {
-  bson_t key = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t key = BSON_INITIALIZER;
   for (size_t i = 0; i < 4 && s->fields[i]; i++) {
     bool descending = s->fields[i][0] == '-';
     bson_append_int32(&key, s->fields[i] + descending, -1, descending ? -1 : 1);
   }
-  bool ok = local_ensure_index(&cs->node, w, s->ns, &key, s->unique, err);
-  bson_destroy(&key);
-  return ok;
+  return local_ensure_index(&cs->node, w, s->ns, &key, s->unique, err);
 }
 
 static bool find_version(struct config_server *cs, struct arena *a, const bson_t **doc) {
@@ -50,11 +48,9 @@ static bool find_version(struct config_server *cs, struct arena *a, const bson_t
 }
 
 bool setup_cluster_id(struct config_server *cs, bson_oid_t *id) {
-  struct arena *a = arena_new();
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const bson_t *doc;
-  bool ok = find_version(cs, a, &doc) && doc_oid(doc, "clusterId", id);
-  arena_free(a);
-  return ok;
+  return find_version(cs, a, &doc) && doc_oid(doc, "clusterId", id);
 }
 
 static bool ensure_version(struct operation *op, struct config_server *cs, struct write *w, struct error *err) {

@@ -178,23 +178,22 @@ static void list_collections_to_move(struct request *r, struct removal *x) {
   }
 }
 
-static void append_names(bson_t *reply, struct arena *a, const char *field, const char *const *names, size_t n) {
-  bson_t array;
-  bson_append_array_begin(reply, field, -1, &array);
-  for (size_t i = 0; i < n; i++) bson_append_utf8(&array, arena_printf(a, "%zu", i), -1, names[i], -1);
-  bson_append_array_end(reply, &array);
+static void append_names(bson_t *reply, const char *field, const char *const *names, size_t n) {
+  struct bson_array array = BSON_ARRAY_BEGIN(reply, field);
+  for (size_t i = 0; i < n; i++) bson_array_add_str(&array, names[i]);
+  bson_array_end(reply, &array);
 }
 
 // What the balancer does not move.
-static void append_to_move(bson_t *reply, struct arena *a, const struct removal *x) {
+static void append_to_move(bson_t *reply, const struct removal *x) {
   BSON_APPEND_UTF8(reply, "note",
                    "you need to call moveCollection for collectionsToMove and afterwards movePrimary for the "
                    "dbsToMove");
-  append_names(reply, a, "dbsToMove", x->databases, x->n_databases);
+  append_names(reply, "dbsToMove", x->databases, x->n_databases);
   BSON_APPEND_ARRAY(reply, "collectionsToMove", x->to_move.bson);
 }
 
-static void report(bson_t *reply, struct arena *a, const struct removal *x) {
+static void report(bson_t *reply, const struct removal *x) {
   static const char *const messages[] = {"draining started successfully", "draining ongoing",
                                          "removeshard completed successfully"};
   static const char *const states[] = {"started", "ongoing", "completed"};
@@ -210,7 +209,7 @@ static void report(bson_t *reply, struct arena *a, const struct removal *x) {
   } else {
     bson_append_utf8(reply, "shard", -1, x->shard, -1);
   }
-  if (x->state != COMPLETED) append_to_move(reply, a, x);
+  if (x->state != COMPLETED) append_to_move(reply, x);
 }
 
 bool config_remove_shard(struct request *r, bson_t *reply, struct error *err) {
@@ -230,7 +229,7 @@ bool config_remove_shard(struct request *r, bson_t *reply, struct error *err) {
   if (x.state == COMPLETED) log_info("SHARDING", "Removed shard", "shardId:s", x.shard);
   if (x.state == ONGOING && !chunks_count(r->op, config_of(r), x.shard, &x.chunks, &x.jumbo, err)) return false;
   list_collections_to_move(r, &x);
-  report(reply, r->op->arena, &x);
+  report(reply, &x);
   balancer_wake(config_of(r)->balancer);
   return true;
 }

@@ -107,13 +107,11 @@ static int compare_names(const void *a, const void *b) {
 
 static bool passes(const struct match *filter, const struct database_size *d) {
   if (filter == NULL) return true;
-  bson_t row = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t row = BSON_INITIALIZER;
   bson_append_utf8(&row, "name", -1, d->name, -1);
   bson_append_int64(&row, "sizeOnDisk", -1, d->bytes);
   bson_append_bool(&row, "empty", -1, d->bytes == 0);
-  bool ok = match_doc(filter, &row);
-  bson_destroy(&row);
-  return ok;
+  return match_doc(filter, &row);
 }
 
 static void reply_databases(const struct database_list *list, const struct match *filter, bool name_only,

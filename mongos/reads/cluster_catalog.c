@@ -52,10 +52,8 @@ static void append_balancing(const struct defaults *d, const bson_t *tracked, bs
   bool allowed = doc_bool(tracked, "allowMigrations", true) && doc_bool(tracked, "permitMigrations", true);
   int64_t own = doc_i64(tracked, "maxChunkSizeBytes", 0);
   BSON_APPEND_BOOL(row, "balancingEnabled", enabled && allowed);
-  bson_t *reason = DOC_BEGIN(row, "balancingEnabledReason");
-  BSON_APPEND_BOOL(reason, "enableBalancing", enabled);
-  BSON_APPEND_BOOL(reason, "allowMigrations", allowed);
-  bson_append_document_end(row, reason);
+  BCON_APPEND(row, "balancingEnabledReason", "{", "enableBalancing", BCON_BOOL(enabled), "allowMigrations",
+              BCON_BOOL(allowed), "}");
   BSON_APPEND_BOOL(row, "autoMergingEnabled", doc_bool(tracked, "enableAutoMerge", true));
   doc_append_num(row, "chunkSize", own > 0 ? own / MEGABYTE : d->chunk_mb);
 }

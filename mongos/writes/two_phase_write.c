@@ -38,10 +38,7 @@ static const bson_t *statement_with(const struct two_phase *t, const bson_t *fil
 static bson_t *command_for(const struct two_phase *t, bool begins) {
   bson_t *body = doc_clone(t->r->op->arena, t->base);
   if (t->r->has_txn_number) {
-    bson_t ids;
-    bson_append_array_begin(body, "stmtIds", -1, &ids);
-    bson_append_int32(&ids, "0", 1, t->s->stmt_id);
-    bson_append_array_end(body, &ids);
+    BCON_APPEND(body, "stmtIds", "[", BCON_INT32(t->s->stmt_id), "]");
   }
   attempt_append(&t->attempts, begins, body);
   return body;

@@ -85,11 +85,9 @@ static bool read_cached(struct operation *op, struct shard *sh, struct routing *
 
 bool secondary_lacks_primary(const struct shard *sh) {
   if (repl_in_office(sh->node.repl)) return false;
-  bson_t hello = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t hello = BSON_INITIALIZER;
   repl_hello(sh->node.repl, &hello);
-  bool lacks = !doc_has(&hello, "primary");
-  bson_destroy(&hello);
-  return lacks;
+  return !doc_has(&hello, "primary");
 }
 
 bool secondary_has_successor(struct operation *op, int64_t until_ms, struct error *err) {

@@ -103,11 +103,9 @@ static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array
 
 bool cloner_clone(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
   if (!mutex_lock(op, &c->busy, err)) return false;
-  bson_t objects;
-  BSON_APPEND_ARRAY_BEGIN(reply, "objects", &objects);
-  struct bson_array out = {.bson = &objects};
+  struct bson_array out = BSON_ARRAY_BEGIN(reply, "objects");
   bool ok = fill_clone(op, c, &out, err);
-  bson_append_array_end(reply, &objects);
+  bson_array_end(reply, &out);
   BSON_APPEND_BOOL(reply, "more", c->scan != NULL);
   mutex_unlock(&c->busy);
   return ok;

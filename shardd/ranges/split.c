@@ -61,11 +61,9 @@ static bool run_vector(struct request *r, struct vector_request *v, struct split
 }
 
 static void append_keys(bson_t *reply, const struct split_result *result) {
-  bson_t keys;
-  BSON_APPEND_ARRAY_BEGIN(reply, "splitKeys", &keys);
-  struct bson_array out = {.bson = &keys};
+  struct bson_array out = BSON_ARRAY_BEGIN(reply, "splitKeys");
   for (size_t i = 0; i < result->n; i++) bson_array_add(&out, result->points[i]);
-  bson_append_array_end(reply, &keys);
+  bson_array_end(reply, &out);
 }
 
 static bool read_chunk_size(const struct request *r, struct split_spec *spec, struct error *err) {

@@ -93,10 +93,8 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
   } else { // queryExecStats: the pipeline's parser knows no other
     int64_t total = c ? usage_index_ops(n, c->uuid, USAGE_SCANS) : 0;
     bson_t *doc = DOC_BEGIN(out, name);
-    bson_t *scans = DOC_BEGIN(doc, "collectionScans");
-    BSON_APPEND_INT64(scans, "total", total);
-    BSON_APPEND_INT64(scans, "nonTailable", total ? total - usage_index_ops(n, c->uuid, USAGE_TAILS) : 0);
-    bson_append_document_end(doc, scans);
+    BCON_APPEND(doc, "collectionScans", "{", "total", BCON_INT64(total), "nonTailable",
+                BCON_INT64(total ? total - usage_index_ops(n, c->uuid, USAGE_TAILS) : 0), "}");
     bson_append_document_end(out, doc);
   }
   return true;

@@ -24,12 +24,8 @@ void node_append_server_info(const struct node *n, bson_t *out) {
   const char *colon = strrchr(n->host_port, ':');
   char host[256];
   snprintf(host, sizeof host, "%.*s", (int)(colon - n->host_port), n->host_port);
-  bson_t *info = DOC_BEGIN(out, "serverInfo");
-  BSON_APPEND_UTF8(info, "host", host);
-  BSON_APPEND_INT32(info, "port", (int32_t)strtol(colon + 1, NULL, 10));
-  BSON_APPEND_UTF8(info, "version", shardlet_version);
-  BSON_APPEND_UTF8(info, "gitVersion", shardlet_own_version);
-  bson_append_document_end(out, info);
+  BCON_APPEND(out, "serverInfo", "{", "host", BCON_UTF8(host), "port", BCON_INT32((int32_t)strtol(colon + 1, NULL, 10)),
+              "version", BCON_UTF8(shardlet_version), "gitVersion", BCON_UTF8(shardlet_own_version), "}");
 }
 
 static void append_opcounters(struct node *n, bson_t *reply) {

@@ -46,12 +46,8 @@ void ttl_monitor_free(struct ttl_monitor *m) {
 }
 
 void ttl_monitor_status(const struct ttl_monitor *m, bson_t *metrics) {
-  bson_t *out = DOC_BEGIN(metrics, "ttl");
-  BSON_APPEND_INT64(out, "deletedDocuments", m->deleted);
-  BSON_APPEND_INT64(out, "invalidTTLIndexSkips", m->skipped);
-  BSON_APPEND_INT64(out, "passes", m->passes);
-  BSON_APPEND_INT64(out, "subPasses", m->sub_passes);
-  bson_append_document_end(metrics, out);
+  BCON_APPEND(metrics, "ttl", "{", "deletedDocuments", BCON_INT64(m->deleted), "invalidTTLIndexSkips",
+              BCON_INT64(m->skipped), "passes", BCON_INT64(m->passes), "subPasses", BCON_INT64(m->sub_passes), "}");
 }
 
 bool ttl_seconds(const bson_value_t *v, bool clamp, int32_t *out, struct error *err) {

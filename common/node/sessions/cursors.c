@@ -523,9 +523,6 @@ void cursors_status(const struct node *n, bson_t *out) {
   map_each(n->cursors->by_id, count_untimed, &untimed);
   BSON_APPEND_INT64(out, "timedOut", n->cursors->timed_out);
   BSON_APPEND_INT64(out, "totalOpened", n->cursors->opened);
-  bson_t *open = DOC_BEGIN(out, "open");
-  BSON_APPEND_INT64(open, "noTimeout", untimed);
-  BSON_APPEND_INT64(open, "pinned", 0);
-  BSON_APPEND_INT64(open, "total", (int64_t)map_count(n->cursors->by_id));
-  bson_append_document_end(out, open);
+  BCON_APPEND(out, "open", "{", "noTimeout", BCON_INT64(untimed), "pinned", BCON_INT64(0), "total",
+              BCON_INT64((int64_t)map_count(n->cursors->by_id)), "}");
 }

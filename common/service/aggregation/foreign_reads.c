@@ -131,7 +131,7 @@ bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, 
 static bool open_read(void *ctx, const char *collection, const bson_t *stages, const bson_t *let,
                       struct foreign_read **out, struct error *err) {
   struct foreign_reads *all = ctx;
-  struct arena *a = arena_new();
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   bson_t *body = arena_bson(a), nothing = BSON_INITIALIZER;
   if (collection)
     bson_append_utf8(body, "aggregate", -1, collection, -1);
@@ -141,9 +141,7 @@ static bool open_read(void *ctx, const char *collection, const bson_t *stages, c
   bson_append_document(body, "cursor", -1, &nothing);
   if (let && !bson_empty(let)) let_append_values(body, let);
   bson_concat(body, all->envelope);
-  bool ok = foreign_read_command(&all->host, body, out, err);
-  arena_free(a);
-  return ok;
+  return foreign_read_command(&all->host, body, out, err);
 }
 
 static void append_session(bson_t *to, const bson_t *envelope) {

@@ -251,10 +251,8 @@ static bool account_for_running(struct account *a, struct trace *t, int64_t now_
 }
 
 static uint64_t story_of(const struct account *a) {
-  bson_t record = BSON_INITIALIZER;
-  uint64_t story = begin_record(a, &record);
-  bson_destroy(&record);
-  return story;
+  __attribute__((cleanup(bson_destroy))) bson_t record = BSON_INITIALIZER;
+  return begin_record(a, &record);
 }
 
 static void add_running(struct bson_array *list, struct account *a, int64_t omitted) {

@@ -60,16 +60,14 @@ static const bson_type_t listed[] = {BSON_TYPE_BOOL,       BSON_TYPE_UTF8,   BSO
                                      BSON_TYPE_DECIMAL128, BSON_TYPE_DOUBLE, BSON_TYPE_BINARY};
 
 static bool wrong_type(const char *where, const bson_iter_t *it, uint32_t types, struct error *err) {
-  struct buf names = {0};
+  __attribute__((cleanup(buf_cleanup))) struct buf names = {0};
   bool several = (types & (types - 1)) != 0;
   for (size_t i = 0; i < sizeof listed / sizeof *listed; i++) {
     if (types & type_bit(listed[i])) buf_printf(&names, "%s%s", names.len ? ", " : "", type_name(listed[i]));
   }
-  bool told = error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type%s '%s%s%s'",
-                        where, bson_iter_key(it), type_name(bson_iter_type(it)), several ? "s" : "", several ? "[" : "",
-                        buf_str(&names), several ? "]" : "");
-  buf_free(&names);
-  return told;
+  return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type%s '%s%s%s'", where,
+                   bson_iter_key(it), type_name(bson_iter_type(it)), several ? "s" : "", several ? "[" : "",
+                   buf_str(&names), several ? "]" : "");
 }
 
 bool field_below(struct error *err, const char *field, int64_t least, int64_t actual) {

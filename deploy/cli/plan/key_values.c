@@ -28,14 +28,12 @@ static bson_value_t bound_field(const struct proposal *p, const uint8_t *row, si
 const bson_t *key_value_document(struct arena *a, const struct key_values *values, const struct key_value *v,
                                  bool as_bound) {
   const struct proposal *p = values->proposal;
-  bson_t doc = BSON_INITIALIZER;
+  __attribute__((cleanup(bson_destroy))) bson_t doc = BSON_INITIALIZER;
   for (size_t i = 0; i < p->key.n; i++) {
     bson_value_t field = as_bound ? bound_field(p, v->row, i) : row_value(v->row, p->fields[i]);
     doc_append_value(&doc, p->key.paths[i], &field);
   }
-  const bson_t *copy = doc_copy(a, &doc);
-  bson_destroy(&doc);
-  return copy;
+  return doc_copy(a, &doc);
 }
 
 static struct key key_at(const struct sorted_key *k, const uint8_t *bytes) {
