@@ -31,6 +31,7 @@
 #include "deploy/cli/cluster/set_page.h"
 #include "deploy/cli/cluster/stored_settings.h"
 #include "deploy/cli/cluster/topology.h"
+#include "deploy/cli/test/child.h"
 #include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/router_requests.h"
@@ -178,7 +179,7 @@ static void watch_signals(struct launcher *l) {
   for (size_t i = 0; i < N_SIGNALS; i++) {
     l->signals[i].data = &l->fleet;
     (void)uv_signal_init(loop_uv(l->fleet.loop), &l->signals[i]);
-    (void)uv_signal_start(&l->signals[i], on_signal, numbers[i]);
+    if (!signal_is_ignored_by_nohup(numbers[i])) (void)uv_signal_start(&l->signals[i], on_signal, numbers[i]);
   }
 }
 

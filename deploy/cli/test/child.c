@@ -156,12 +156,15 @@ static void on_signal(int number, siginfo_t *info, void *context) {
   errno = saved;
 }
 
+bool signal_is_ignored_by_nohup(int number) {
+  struct sigaction before;
+  return number == SIGHUP && sigaction(SIGHUP, NULL, &before) == 0 && before.sa_handler == SIG_IGN;
+}
+
 void child_catch_signals(void) {
-  struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO}, before;
-  for (size_t i = 0; i < N_FORWARDED; i++) {
-    bool nohup = forwarded[i] == SIGHUP && sigaction(SIGHUP, NULL, &before) == 0 && before.sa_handler == SIG_IGN;
-    if (!nohup) (void)sigaction(forwarded[i], &action, NULL);
-  }
+  struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO};
+  for (size_t i = 0; i < N_FORWARDED; i++)
+    if (!signal_is_ignored_by_nohup(forwarded[i])) (void)sigaction(forwarded[i], &action, NULL);
   (void)signal(SIGCHLD, SIG_DFL);
   (void)signal(SIGPIPE, SIG_IGN);
 }

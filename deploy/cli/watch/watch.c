@@ -252,7 +252,7 @@ static void run(struct operation *op, void *ctx) {
   for (size_t i = 0; i < STOP_SIGNALS; i++) {
     (void)uv_signal_init(loop_uv(op->loop), &w->signals[i]);
     w->signals[i].data = w;
-    (void)uv_signal_start(&w->signals[i], on_signal, stop_signals[i]);
+    if (!signal_is_ignored_by_nohup(stop_signals[i])) (void)uv_signal_start(&w->signals[i], on_signal, stop_signals[i]);
   }
   w->lines = (struct claim_lines){w->feed.evidence, claim_log_new(w->feed.evidence), &w->out, clock_wall_ms()};
   w->launcher = locate_bypasses_launcher(w->line) ? NULL : running_cluster(&err);

@@ -84,6 +84,17 @@ test('each way to end a run gives a report', async t => {
   assert.match(unwritable.stderr, /Cannot write gone.md/);
 });
 
+test('under nohup, a run outlives its terminal', async t => {
+  const { watch } = await launch(t, { shards: 0, members: 1 });
+  const script = 'echo begun; until [ -e hung-up ]; do sleep 0.1; done; exit 3';
+  const run = start('nohup', [program, ...watch, '--report=nohup.json', '--', 'sh', '-c', script], { detached: true });
+  t.after(() => run.child.kill('SIGKILL'));
+  await until(() => run.output.stdout.includes('begun'), 'the command');
+  process.kill(-run.child.pid, 'SIGHUP');
+  fs.writeFileSync(`${work}/hung-up`, '');
+  assert.deepEqual([(await run.done).code, reportIn('nohup.json').interrupted], [3, undefined]);
+});
+
 test('a lost write overrides the exit code of the command', async t => {
   const { cluster, watch } = await launch(t, { shards: 0, members: 1 });
   const script = `await using client = new (await import('mongodb')).MongoClient('${cluster.uri}');
