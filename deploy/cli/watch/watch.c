@@ -152,8 +152,9 @@ static bool poll_router(struct operation *op, struct watch *w) {
   struct error err;
   if (feed_poll(op, &w->feed, &err)) return true;
   w->feed.evidence->lacks_members = true; // Its samples no longer describe the present.
-  if (err.code == ERR_NetworkTimeout && clock_wall_ms() - began_ms < 2L * FEED_REPLY_MS)
-    lose_router(w, "unresponsive", began_ms);
+  if (err.code != ERR_NetworkTimeout || clock_wall_ms() - began_ms >= 2L * FEED_REPLY_MS) return false;
+  lose_router(w, "unresponsive", began_ms);
+  if (w->recorder) run_record_silence(w->game_day.record, began_ms);
   return false;
 }
 

@@ -11,7 +11,8 @@
 #include "deploy/cli/watch/output.h"
 
 static const char method[] =
-    "A request counts if it failed, was retried after a failure, or took 100 ms. Each command counts, even if a retry "
+    "A request counts if it failed, was retried after a failure, or took 100 ms. It is listed with an incident of that "
+    "time, even if it had another cause. Each command counts, even if a retry "
     "has hidden its failure from your application. A write is in doubt if no record shows whether, or how far, it was "
     "applied. The time that a driver spends looking for a server is not recorded.";
 

@@ -73,6 +73,7 @@ static bool belongs(const struct kept_claim *k, const struct incident *x, bool i
   bool overlaps = x->lasts || k->when.earliest_ms <= x->end_ms + AFTERMATH_MS;
   bool is_simultaneous = k->when.latest_ms - x->first->when.latest_ms <= SAME_FAULT_MS;
   if (strcmp(k->lane, x->first->lane) != 0) return in_any_lane && overlaps && role_of(k) == CONSEQUENCE;
+  if (k->leaver) return is_simultaneous || (overlaps && !strcmp(k->leaver, x->first->name));
   if (role_of(k) == SILENCE)
     return is_simultaneous || (k->when.earliest_ms < x->end_ms && !strcmp(k->name, x->first->name));
   return role_of(k) == FAULT ? is_simultaneous : overlaps;

@@ -36,7 +36,13 @@ static const char *keep(struct run_record *r, const char *text) {
   return arena_strdup(r->arena, text ? text : "");
 }
 
+// Extends the gap that has the same text if the two meet, because an overloaded router causes one at each poll.
 static void add_gap(struct run_record *r, int64_t start_ms, int64_t end_ms, const char *text) {
+  for (size_t i = r->n_gaps; i-- > 0;) {
+    if (r->gaps[i].end_ms < start_ms || strcmp(r->gaps[i].text, text) != 0) continue;
+    r->gaps[i].end_ms = end_ms;
+    return;
+  }
   r->gaps = arena_grow(r->arena, r->gaps, r->n_gaps, &r->gaps_capacity, sizeof *r->gaps);
   r->gaps[r->n_gaps++] = (struct gap){start_ms, end_ms, text};
 }
@@ -70,6 +76,8 @@ void run_record_claim(struct run_record *r, const struct claim *c, int64_t clock
     k = r->claims[r->n_claims++] = arena_alloc(r->arena, sizeof *k);
   }
   const char *set = doc_str(c->values, "set", ROUTER_SET);
+  // A primary that shuts down can be gone before a probe has read its reason.
+  bool has_left = doc_has(c->values, "_handover") && (!*reason || !strcmp(reason, "shutdown"));
   *k = (struct kept_claim){c->kind,
                            c->state,
                            keep(r, strcmp(set, ROUTER_SET) ? set
@@ -79,6 +87,7 @@ void run_record_claim(struct run_record *r, const struct claim *c, int64_t clock
                            keep(r, text),
                            keep(r, doc_str(claim_json(a, c), "detail", "")),
                            strncmp(reason, "step_", strlen("step_")) ? NULL : keep(r, doc_str(c->values, "_cause", "")),
+                           has_left ? keep(r, doc_str(c->values, "former", "")) : NULL,
                            {earliest_ms, at_ms},
                            r->n_claims,
                            doc_i64(c->values, "afterMs", -1),
@@ -113,6 +122,10 @@ static void note_blindness(struct run_record *r, int64_t now_ms) {
     add_gap(r, r->observed_ms, now_ms, "This command could not observe the cluster, so it may have missed events.");
 }
 
+void run_record_silence(struct run_record *r, int64_t since_ms) {
+  r->observed_ms = BSON_MIN(r->observed_ms, since_ms);
+}
+
 void run_record_evidence(struct run_record *r, const struct evidence *e, const struct claims *holding, int64_t now_ms) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   bson_t halt;
@@ -137,13 +150,18 @@ void run_record_evidence(struct run_record *r, const struct evidence *e, const s
 // Returns the replica set of the first failed call or wait for a primary, or else that of the longest wait. Sets
 // *met_failure if there is such a step.
 static const char *set_of(const bson_t *request, bool *met_failure) {
+  const char *longest = NULL;
+  double longest_ms = -1;
   bson_t step;
   for (struct array_reader s = array_at(request, "steps"); array_next_doc(&s, &step);) {
     *met_failure =
         error_is_retriable((int32_t)doc_i64(&step, "error", 0)) || !strcmp(doc_str(&step, "for", ""), "primary");
     if (*met_failure) return doc_str(&step, "needs", doc_str(&step, "set", NULL));
+    if (!doc_has(&step, "set") || doc_double(&step, "ms", 0) <= longest_ms) continue;
+    longest = doc_str(&step, "set", NULL);
+    longest_ms = doc_double(&step, "ms", 0);
   }
-  return doc_doc(request, "cause", &step) ? doc_str(&step, "set", NULL) : NULL;
+  return doc_doc(request, "cause", &step) ? doc_str(&step, "set", NULL) : longest;
 }
 
 static struct kept_story *story_of(struct run_record *r, const bson_t *request, const char *set) {
@@ -233,17 +251,23 @@ static void add_source(struct run_record *r, const bson_t *row, int64_t now_ms) 
   bson_reinit(s->running);
 }
 
-void run_record_requests(struct run_record *r, const bson_t *list) {
+static void add_requests(struct run_record *r, const bson_t *list, const char *field) {
   bson_t one;
-  for (struct array_reader rows = array_at(list, "sources"); array_next_doc(&rows, &one);)
-    add_source(r, &one, doc_i64(list, "now", 0));
-  for (struct array_reader rows = array_at(list, "requests"); array_next_doc(&rows, &one);) {
+  for (struct array_reader rows = array_at(list, field); array_next_doc(&rows, &one);) {
     const struct source *s = map_gets(r->sources, doc_str(&one, "server", ""));
     if (doc_has(&one, "running"))
       BSON_APPEND_DOCUMENT(s->running, "", &one);
     else
       add_request(r, &one);
   }
+}
+
+void run_record_requests(struct run_record *r, const bson_t *list) {
+  bson_t one;
+  for (struct array_reader rows = array_at(list, "sources"); array_next_doc(&rows, &one);)
+    add_source(r, &one, doc_i64(list, "now", 0));
+  add_requests(r, list, "requests");
+  add_requests(r, list, "ownRequests"); // The writer of --write stands in for an application.
 }
 
 static bool finish_source(void *record, const void *key, size_t len, void *source) {

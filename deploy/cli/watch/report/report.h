@@ -11,6 +11,7 @@ struct kept_claim {
   enum claim_state state;
   const char *lane, *name, *text, *detail; // `lane` is a replica set or a router; each is "" if there is none
   const char *request;                     // for an election that a user has requested, the sentence about that
+  const char *leaver;                      // for a handover that a shutdown can explain, the former primary
   struct span when;
   size_t position;     // in the order of arrival
   int64_t failover_ms; // of an election, or -1
@@ -60,6 +61,8 @@ struct run_record *run_record_new(struct arena *a, int64_t now_ms); // The recor
 void run_record_claim(struct run_record *r, const struct claim *c, int64_t clock_offset_ms);
 // Notes the daemons, their own faults and the claims that hold. A long time without a call is a gap.
 void run_record_evidence(struct run_record *r, const struct evidence *e, const struct claims *holding, int64_t now_ms);
+// Notes that the evidence has not changed since a time, because its router has been silent.
+void run_record_silence(struct run_record *r, int64_t since_ms);
 // Adds a result of request_list_fetch(), whose reader must have cursors.
 void run_record_requests(struct run_record *r, const bson_t *list);
 // Adds the requests that are still waiting, and the gaps that last. Nothing can be added afterwards.

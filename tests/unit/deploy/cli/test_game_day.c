@@ -100,6 +100,14 @@ static void test_handovers_silences_and_unknown_ends(void **) {
   expect(4, "ms:7000,ended:false|kind:handover,fault:Asked.|fault:sh2-1doesnotrespond.|fault:Nofaultwasobserved.");
 }
 
+static void test_a_rolling_restart_gives_the_election_to_the_former_primary(void **) {
+  begin();
+  fault(CLAIM_STOPPING, "sh1-3", 110000, 112700);
+  elect("sh1-3", 112740, 112790, "'_handover':true,'former':'sh1-1',");
+  fault(CLAIM_STOPPING, "sh1-1", 112815, 115000);
+  expect(2, "fault:sh1-3isshuttingdown.|kind:stopping,fault:sh1-1isshuttingdown.,reaction:sh1-3became");
+}
+
 static void test_a_repeated_fault_and_a_claim_without_an_end(void **) {
   begin();
   fault(CLAIM_KILLED, "sh1-1", 110000, 112000);
@@ -133,6 +141,16 @@ static void test_a_request_counts_once_for_the_set_that_it_waited_for(void **) {
             "lane:sh2|waited:0,failed:1,unfinished:0,inDoubt:1,longestMs:500,errors:[E]|gaps:[]");
 }
 
+static void test_a_request_without_a_cause_belongs_to_its_longest_wait_and_the_writer_counts(void **) {
+  begin();
+  fault(CLAIM_PAUSED, "sh1-1", 110000, 120000);
+  fault(CLAIM_PAUSED, "sh2-1", 112000, 120000);
+  run_record_requests(record,
+                      JSON("{'now':160000,'sources':[{'name':'r'," UP "}],'ownRequests':[{'server':'r','app':'w',"
+                           "'start':112000,'ms':110,'steps':[{'set':'sh2','ms':9},{'set':'sh1','ms':40}]}]}"));
+  expect(2, "lane:sh1|app:w,waited:1|lane:sh2");
+}
+
 static void test_a_burst_adds_only_its_new_requests(void **) {
   begin();
   fault(CLAIM_PAUSED, "sh1-1", 110000, 112000);
@@ -157,6 +175,7 @@ static void test_a_dead_router_leaves_its_waiting_requests_and_a_gap(void **) {
   fetch(113000, "'reached':false", nullptr);
   fetch(116000, "'reached':true,'since':115000", nullptr);
   fetch(130000, "'reached':true,'since':115000,'evicted':9", nullptr);
+  fetch(130500, "'reached':true,'since':115000,'evicted':15,'gap':true", nullptr);
   fetch(131000, "'reached':true,'since':115000,'evicted':20,'gap':true", nullptr);
   fetch(159900, "'reached':false", nullptr);
   expect(1, "unfinished:3,inDoubt:3|gaps:rended,|gaps:[{start:112000,ms:3000,|start:130000,ms:1000,text:rhadmore|"
@@ -167,6 +186,14 @@ static void test_a_time_without_evidence_is_a_gap(void **) {
   begin();
   run_record_finish(record, END_MS);
   assert_parts(compact(incidents_build(record)), "gaps:[{start:100000,ms:60000,text:Thiscommandcouldnotobserve");
+}
+
+static void test_a_gap_begins_when_the_router_falls_silent(void **) {
+  begin();
+  record->observed_ms = END_MS - 500;
+  run_record_silence(record, END_MS - 3000);
+  run_record_finish(record, END_MS);
+  assert_parts(compact(incidents_build(record)), "gaps:[{start:157000,ms:3000,");
 }
 
 static const char *formatted(const bson_t *report, enum report_format format) {
@@ -232,13 +259,16 @@ int main(void) {
       cmocka_unit_test(test_an_incident_lasts_until_its_daemon_serves_and_its_set_has_a_primary),
       cmocka_unit_test(test_each_injected_fault_has_a_row_even_during_another),
       cmocka_unit_test(test_handovers_silences_and_unknown_ends),
+      cmocka_unit_test(test_a_rolling_restart_gives_the_election_to_the_former_primary),
       cmocka_unit_test(test_a_repeated_fault_and_a_claim_without_an_end),
       cmocka_unit_test(test_faults_that_share_a_sentence_end_with_the_last),
       cmocka_unit_test(test_a_request_counts_once_for_the_set_that_it_waited_for),
+      cmocka_unit_test(test_a_request_without_a_cause_belongs_to_its_longest_wait_and_the_writer_counts),
       cmocka_unit_test(test_a_burst_adds_only_its_new_requests),
       cmocka_unit_test(test_a_successful_retry_ends_the_doubt),
       cmocka_unit_test(test_a_dead_router_leaves_its_waiting_requests_and_a_gap),
       cmocka_unit_test(test_a_time_without_evidence_is_a_gap),
+      cmocka_unit_test(test_a_gap_begins_when_the_router_falls_silent),
       cmocka_unit_test(test_names_stay_text),
       cmocka_unit_test(test_a_long_run_stays_small),
   };
