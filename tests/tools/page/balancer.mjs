@@ -1,7 +1,7 @@
 // The balancer's migrations of a user's collection.
 import assert from 'node:assert/strict';
 import { startCluster } from '../../support/cluster.mjs';
-import { happened, open, page, press, says, sees, snap } from './browser.mjs';
+import { happened, open, page, says, sees, snap } from './browser.mjs';
 
 let cluster;
 const admin = command => cluster.client.db('admin').command(command);
@@ -19,6 +19,7 @@ export const steps = {
   'the page follows the balancer to another collection': async () => {
     await admin({ shardCollection: 'test.c', key: { _id: 1 } });
     await sees('1 chunk on 1 shard');
+    assert.doesNotMatch(await page.evaluate(() => String(globalThis.said)), /is not a sharded collection/);
     await admin({ shardCollection: 'test.big', key: { _id: 1 } });
     await says('#collection', 'test.big');
     await cluster.client.db('test').collection('big').insertMany(Array.from({ length: 600 }, (_, _id) => ({ _id, text: 'x'.repeat(10000) })));
@@ -27,8 +28,11 @@ export const steps = {
     assert.equal(await page.locator('#collection').inputValue(), 'test.big');
   },
   'it keeps a collection that the user has selected, and offers the other': async () => {
-    await press('Show test.c');
-    await says('#detour', 'Follow test.big');
+    await page.selectOption('#collection', 'test.c');
+    await admin({ balancerStop: 1 });
+    await cluster.client.db('test').collection('big').insertMany(Array.from({ length: 1200 }, (_, i) => ({ _id: 600 + i, text: 'x'.repeat(10000) })));
+    await Promise.all([says('#detour', 'Follow test.big'), admin({ balancerStart: 1 })]);
+    assert.equal(await page.locator('#collection').inputValue(), 'test.c');
     await snap('follow');
   },
 };

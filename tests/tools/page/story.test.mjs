@@ -82,6 +82,7 @@ test('the two bounds of a chunk never look equal', () => {
     ["ObjectId('6b3d603a1234567890000001')", "ObjectId('6b3d603a12345678900003e9')", '6b3d603a…000001 – 6b3d603a…0003e9'],
     ['new Date(0)', 'new Date(1500)', '1970-01-01 – 1970-01-01T00:00:01.500Z'], ['5, "a"', '5, "b"', '5, "a" – 5, "b"'], [long(1), long(2), `${long(1)} – ${long(2)}`],
   ]) assert.equal(rangeText(bound(min), bound(max)), expected);
+  assert.equal(keyText(bound('"eu", new Date(1798640000000)')), '"eu", 2026-12-30T14:13:20Z');
   assert.equal(keyText(bound(long(1))), '"xxxxxxxxxxx…yyyyyyyyyy"');
   assert.equal(fullKeyText(bound('"new Date(1)", new Date(1)')), '"new Date(1)", 1970-01-01T00:00:00.001Z');
 });

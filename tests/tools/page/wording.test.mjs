@@ -24,6 +24,12 @@ test('the headline and the event list have only the words of the claims', () => 
   assert.equal(pageAfter(probe('sh1', 'a', 'unreachable'), probe('sh1', 'b', 'primary', { term: 3 })).news, '');
 });
 
+test('the lesson about a hashed key waits for its collection', () => {
+  const begins = [{ type: 'collections', names: ['live_view.orders'] }, { type: 'demo', name: 'hashed', state: 'begins' }, { type: 'show', ns: 'live_view.orders' }];
+  assert.match(pageAfter(...begins).text, /^Preparing/);
+  assert.match(pageAfter(...begins, { type: 'show', ns: 'live_view.hashed' }).text, /^A hashed shard key spreads/);
+});
+
 test('an update replaces its line, an end adds one, and the steps of a replay have none', () => {
   const paused = claim('paused', { name }), changes = [paused, { ...paused, text: 'Updated.' }, { ...paused, state: 'ended', text: 'Back.', at: 2001 }];
   assert.equal(pageAfter({ ...claims(), changes: [...changes, claim('votes', {}, { step: 'election' }), claim('primary', {}, { text: undefined })] }).news, 'Back.\nUpdated.');

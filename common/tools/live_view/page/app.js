@@ -288,7 +288,8 @@ function draw(now) {
   showPicture({ history: source, at, clock: at, chunk, moment, collection, ns, move, ask: query, still: still.matches, lesson }, overview || !!lesson?.inOverview);
   const news = history.news(time.present, ns), rollback = news.find(n => n.claim?.kind === 'rollback' && n.at <= at);
   line.draw(history, time.live ? at : time.present, at, news, space.colours);
-  showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion, rollback, past: time.live ? undefined : { event: time.event } });
+  const isSharded = history.moment(Infinity).collections?.includes(ns), past = time.live ? undefined : { event: time.event };
+  showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion, rollback, past, isSharded });
   say($('past'), time.remark(moment.surveyed && !!moment.collections));
   drawChunkDetails(moment, collection);
   showBar(collection);

@@ -59,8 +59,11 @@ export class CollectionChoice {
     const wasListed = this.#names.includes(this.ns);
     this.#names = this.history.moment(Infinity).collections ?? [];
     // The last event of the backlog makes the first choice, so that the first frame has it.
-    if (connection.backlog > 1 || chosen('at') || chosen('event')) return;
+    if (connection.backlog > 1 || chosen('event')) return;
+    // The user may have clicked "Slow" to follow the demonstration, before it has named its collection.
     if (e.type === 'show' && isOwnDemo(e)) this.select(e.ns);
+    // A new collection can be shown before it is listed, which does not mean that it was dropped.
+    if (e.type === 'show' || chosen('at')) return;
     const wasDropped = wasListed && !this.#names.includes(this.ns);
     if (wasDropped || !this.ns) this.#isAutomatic = true;
     const next = wasDropped || !this.ns ? (this.#latest() ?? '') : this.#isAutomatic && this.#busy(e);

@@ -11,8 +11,10 @@ import { duration, many, ownRouter, rangeText, rejectionText, routerText, shards
 /** @import { Collection, Moment, Move, News, Request } from './state.js' */
 /**
  * @typedef {{moment: Moment, collection: Collection | null, move: Move | null, step: number, ask: Request | null, askStep: number, at: number,
- *   showing: string, procedure: Procedure | null, moved?: Move, conclusion: Conclusion | null, past?: {event?: News}, rollback?: News}} Scene
+ *   showing: string, procedure: Procedure | null, moved?: Move, conclusion: Conclusion | null, past?: {event?: News}, rollback?: News,
+ *   isSharded?: boolean}} Scene
  *   `moved` is the last migration that has committed. Only a replay has `past`. `rollback` is the last one before `at`.
+ *   `isSharded` says that `showing` is sharded now, which `moment` may not know yet, because the picture is a little behind.
  */
 
 /** @param {Collection} c */
@@ -75,6 +77,7 @@ function activitySentence(scene) {
   const lasting = lessonSentence(scene) ?? conclusion?.sentence;
   if (lasting) return lasting;
   if (demo && !usesBalancer(demo) && !isSetDemo(demo) && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
+  if (demo === 'hashed' && moment.run?.ns !== 'live_view.hashed') return ['Preparing a collection with a hashed shard key', 'The map switches to live_view.hashed when it is ready.'];
   if (demo && demo !== 'sample' && demo in demoSentences) return demoSentences[demo];
   const recent = moved?.pace && at - moved.ends < seriesGapMs && !moment.claims.length ? moved : null;
   if (recent && recent.pace < 1) return seriesSentence;
@@ -82,7 +85,7 @@ function activitySentence(scene) {
 }
 
 /** Describes a cluster without faults. @param {Scene} scene @returns {Sentence} */
-function calmSentence({ moment, collection: c, showing, past }) {
+function calmSentence({ moment, collection: c, showing, past, isSharded }) {
   if (past && (!moment.surveyed || (showing && !c))) {
     const limit = moment.surveyed ? 'The router records a collection’s chunks while a page shows them.' : 'The router records the last ten minutes while a page is open.';
     return [moment.surveyed ? `The chunks of ${showing} were not recorded at this time` : 'This moment is not recorded', `${past.event?.text ?? ''} ${limit}`.trim()];
@@ -90,10 +93,10 @@ function calmSentence({ moment, collection: c, showing, past }) {
   if (!moment.config) return ['The router is waiting for the config servers', 'The map shows the last routing table that it has read.'];
   if (!moment.collections || !moment.surveyed || !moment.routers.length) return ['Loading the state of the cluster', 'The router is contacting the other daemons.'];
   if (!c) {
-    if (showing && !moment.collections.includes(showing)) return [`${showing} is not a sharded collection`, 'Select another collection at the top.'];
+    if (showing && !isSharded) return [`${showing} is not a sharded collection`, 'Select another collection at the top.'];
     if (!showing && moment.collections.length && !moment.collections.some(isOfUser))
       return ['None of your collections is sharded yet', 'Start a demonstration, or select the collection of shardlet watch at the top.'];
-    return moment.collections.length
+    return showing || moment.collections.length
       ? [showing ? `Loading the routing table of ${showing}` : 'No collection is selected', 'You can select a collection at the top.']
       : [`Your cluster has ${many(shardsOf(moment).length, 'shard')}`,
         'No collection is sharded yet. Try a demonstration above, which loads sample data, or run sh.shardCollection().'];

@@ -404,8 +404,9 @@ export class Space {
     const write = (texts, above, bold, px = narrow ? 10 : 12) => texts.some(text => this.write(text, left, y + h - above, { bold, most, colour, px }) <= most);
     const titles = r.jumbo ? [`Jumbo chunk ${range}`, 'Jumbo'] : [range, range.replaceAll(' ', '')];
     const fits = (r.jumbo && h >= 56 && write(titles, 29, true, 18)) || write(titles, h < 44 ? 7 : 27, true), [min, max] = [r.min, c.ranges[i + 1]?.min].map(key => (key ? keyText(key) : 'Max'));
-    if (!fits && h >= 56 && write([`${min} –`], 39, true)) write([max, '…'], 27, true);
-    else if (!fits) write([`${min} …`], h < 44 ? 7 : 27, true);
+    const [minDay, maxDay] = [min, max].map(text => text.replace(/(?<=\d-\d\d)T[\d:.]+Z/g, '…'));
+    if (!fits && h >= 56 && write([`${min} –`, `${minDay} –`], 39, true)) write([max, maxDay, '…'], 27, true);
+    else if (!fits) write([`${min} …`, minDay], h < 44 ? 7 : 27, true);
     if (h < 44 || !(measured || r.shard in c.totals)) return;
     const text = sizeText(this.blocks[i]), factor = times.toFixed(times < 10 ? 1 : 0);
     write(times < oversizedFrom ? [text] : [`${text}, ${factor} times the chunk size`, `${text}, oversized`, text], 11, false);
