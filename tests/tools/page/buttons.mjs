@@ -27,14 +27,15 @@ async function snapBoth(name) {
 
 async function play(name) {
   const began = Date.now();
-  await press(name);
-  await page.locator('#demos button:disabled').first().waitFor({ state: 'attached' });
+  // A short demonstration can end between two frames, so the buttons need not be disabled at any time.
+  await Promise.all([page.waitForResponse(response => response.request().postData()?.includes('"demo"')), press(name)]);
   if (name.startsWith('Step through')) {
     await says('#why', 'Step 1 of');
     await snapBoth(`${name} held`);
     if (random() < 0.5) await page.getByRole('button', { name: /^Kill the (recipient|participant)/ }).click();
     await press('Run to the end');
   }
+  await until(() => page.evaluate(() => !sessionStorage.getItem('demoAt')).catch(() => false), `the end of ${name}`);
   await demoHasEnded();
   assert.equal(await textOf('#notice'), '', name);
   assert.equal(await page.locator('#stage').count(), Number(inSetView.test(name)), `${name} leads to its view`);

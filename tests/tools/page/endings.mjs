@@ -6,7 +6,7 @@ import { until } from '../../support/wait.mjs';
 import { counts, happened, isHealthy, open, page, playsInSetView, press, redrawn, says, sees, snap, snapThemes, textOf } from './browser.mjs';
 import { checkOverlaps } from './overlaps.mjs';
 
-const shards = Number(process.env.SHARDS ?? 2), laptop = { width: 1366, height: 650 }, phone = { width: 390, height: 664 }, usualWindow = page.viewportSize();
+const shards = Number(process.env.SHARDS ?? 2), laptop = { width: 1366, height: 650 }, phone = { width: 390, height: 844 }, usualWindow = page.viewportSize();
 /** Exceeds the animation of a request. */
 const settleMs = 4000;
 let cluster, client, settings;
