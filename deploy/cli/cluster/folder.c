@@ -59,6 +59,14 @@ bool file_replace(const char *path, const void *data, size_t len, bool durable) 
   return ok;
 }
 
+const char *command_text_after(struct arena *a, const char *folder, const char *name, const char *prefix) {
+  const char *command = file_text(a, arena_printf(a, "%s/%s.command", folder, name));
+  const char *at = command ? strstr(command, prefix) : NULL;
+  if (!at) return NULL;
+  at += strlen(prefix);
+  return arena_strndup(a, at, strcspn(at, "'"));
+}
+
 bool settings_file_update(struct arena *a, const char *path, const struct buf *text, struct error *err) {
   const char *stored = file_text(a, path);
   if (stored && text->len && strlen(stored) == text->len - 1 && !memcmp(stored, text->data, text->len - 1)) return true;

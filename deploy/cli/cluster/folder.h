@@ -32,6 +32,9 @@ const char *folder_of_launcher(struct arena *a, long pid);
 
 // Text of a small file, without its last line's end; NULL: not there.
 const char *file_text(struct arena *a, const char *path);
+// Finds `prefix` in NAME.command, whose words are in single quotes, and returns the text from there to the next quote.
+// Returns NULL if the file or the prefix is missing.
+const char *command_text_after(struct arena *a, const char *folder, const char *name, const char *prefix);
 // Returns the letter of a process's state, such as T for stopped and Z for a zombie, or 0 if it cannot be read.
 char process_state(pid_t pid);
 // Whether the process in NAME.pid is really one of a cluster's daemons: pids are used again.

@@ -78,26 +78,18 @@ bool shape_check_set_name(const char *name, struct error *err) {
   return !taken || error_set(err, ERR_BadValue, "the launcher reserves the name '%s'. Choose another one.", name);
 }
 
-// Returns the word that follows an option in the member's command file, or NULL.
-static const char *word_after(struct arena *a, const char *folder, const char *name, const char *option) {
-  const char *command = file_text(a, arena_printf(a, "%s/%s.command", folder, name));
-  const char *quoted = arena_printf(a, "'%s' '", option), *at = command ? strstr(command, quoted) : NULL;
-  if (!at) return NULL;
-  at += strlen(quoted);
-  return arena_strndup(a, at, strcspn(at, "'"));
-}
-
 // Returns the port in the member's command file, or 0.
 static int port_of_member(struct arena *a, const char *folder, const char *name) {
-  const char *port = word_after(a, folder, name, "--port");
+  const char *port = command_text_after(a, folder, name, "'--port' '");
   return port ? take_number(&port, UINT16_MAX) : 0;
 }
 
 // Sets *s and returns true if `name` is the directory of a plain set's member. Its command line lists all members.
 static bool infer_plain(struct arena *a, const char *folder, const char *name, struct cluster_shape *s) {
-  if (!word_after(a, folder, name, "--mongod")) return false;
-  struct cluster_shape found = {.plain_set = word_after(a, folder, name, "--replSet")};
-  for (const char *at = word_after(a, folder, name, "--initiate"); at && (at = strchr(at, ':')); found.members++) {
+  if (!command_text_after(a, folder, name, "'--mongod' '")) return false;
+  struct cluster_shape found = {.plain_set = command_text_after(a, folder, name, "'--replSet' '")};
+  for (const char *at = command_text_after(a, folder, name, "'--initiate' '"); at && (at = strchr(at, ':'));
+       found.members++) {
     at++;
     if (!found.port) found.port = take_number(&at, UINT16_MAX);
   }

@@ -5,6 +5,7 @@
 
 #include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/folder.h"
+#include "deploy/cli/cluster/shape.h"
 #include "deploy/cli/text.h"
 
 // The options that open a cluster to others, such as --bind, must be repeated at every start.
@@ -45,13 +46,30 @@ static void restore(struct restoration *r, const char *name, const char *text) {
     buf_printf(&r->shown, " %s", text);
 }
 
+// A directory of a release before 0.12 has its settings only in the daemons' last command lines.
+static void restore_from_command(struct restoration *r, const char *folder) {
+  struct arena *a = r->line->arena;
+  struct cluster_shape shape;
+  if (!shape_read(a, folder, &shape)) return;
+  const char *name = arena_printf(a, "%s%s", shape.plain_set ? shape.plain_set : "cfg", shape.members > 1 ? "-1" : "");
+  const char *faults = command_text_after(a, folder, name, "'enableTestCommands=");
+  const char *log_size = command_text_after(a, folder, name, "'--oplogSize' '");
+  if (command_text_after(a, folder, name, "'realisticFailures=true'")) restore(r, "realistic", "true");
+  if (command_text_after(a, folder, name, "'rollbacks=true'")) restore(r, "rollbacks", "true");
+  if (log_size) restore(r, "oplogSize", log_size);
+  if (faults) restore(r, "setParameter", arena_printf(a, "enableTestCommands=%s", faults));
+}
+
 static bool restore_options(struct restoration *r, const char *folder, struct error *err) {
   static const struct option_group *const groups[] = {&config_group, &cluster_group, NULL};
   struct arena *a = r->line->arena;
   char *path = arena_printf(a, "%s/" STORED_SETTINGS_FILE, folder);
   char *words[] = {arena_strdup(a, "up"), arena_strdup(a, "--config"), path, NULL};
   struct command_line stored;
-  if (access(path, F_OK) != 0) return true;
+  if (access(path, F_OK) != 0) {
+    restore_from_command(r, folder);
+    return true;
+  }
   if (!command_line_read(a, groups, 3, words, &stored, err))
     return error_prefix(err, "Cannot restore the settings, which --forgetSettings would replace");
   for (size_t i = 0; i < stored.n_settings; i++)
