@@ -3,6 +3,7 @@
 #include "deploy/cli/ready.h"
 
 #include <signal.h>
+#include <string.h>
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
@@ -48,6 +49,8 @@ static bool check_daemon(struct operation *op, struct remotes *remotes, const st
   struct error cause;
   const char *reason = remote_call(op, remotes, host, &command, &hello, &cause) ? obstacle(hello) : cause.message;
   if (!reason) return uri_check_hello(uri, host, hello, err);
+  if (strstr(reason, "takes TLS only"))
+    reason = arena_printf(op->arena, "it requires TLS, so pass --uri 'mongodb://%s/?tls=true&tlsCAFile=FILE'", host);
   return error_set(err, ERR_OperationFailed, "%s is not ready: %s.", host, reason);
 }
 

@@ -47,6 +47,12 @@ for (const [data, shape] of [['plain', PLAIN], ['sharded', ['--shards', 1]]]) {
         + '--setParameter enableTestCommands=0');
       assert.deepEqual(await inForce(), CHANGED);
     });
+    // Earlier releases wrote only the daemons' command lines.
+    fs.rmSync(`${work}/${data}/cluster.settings`);
+    await whileUp(data, [], async output => {
+      assert.match(output, /^Using the stored settings: .*--rollbacks --oplogSize 300 --setParameter enableTestCommands=0\n/);
+      assert.deepEqual(await inForce(), { ...DEFAULTS, mode: 'rollbacks', faults: false });
+    });
   });
 }
 
@@ -88,6 +94,8 @@ test('TLS ends only with --tlsMode disabled', async () => {
     assert.match(output, /stored settings: --tlsMode requireTLS .*Password xxx /);
     assert.ok(output.includes(`" --tlsCAFile ${trust.tlsCAFile}  `), output);
     await admits('anonymous', 'certified')();
+    const [, uri] = (await shardlet(['ready', '--port', port])).stderr.match(/--uri '(.*)'/);
+    await expectExit(0, ['ready', '--uri', uri.replace('FILE', trust.tlsCAFile)]);
   });
   await assert.rejects(Cluster.start({ data: `${work}/tls`, port }), /has used TLS/);
   assert.match((await shardlet(['test', '--data', 'tls', '--', 'sh', '-c', 'echo $MONGODB_URI'])).stdout, /tls=true/);
