@@ -22,6 +22,7 @@
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/transactions/catalog_conflicts.h"
+#include "common/query/buckets.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -210,6 +211,9 @@ static bool drop_entered(struct request *r, bson_t *reply, struct error *err) {
 
 static bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
+  const char *series = buckets_series_namespace(r->op->arena, r->ns);
+  if (series && store_collection(sh->node.store, series))
+    return error_set(err, ERR_IllegalOperation, "Cannot drop %s. Drop the time series %s instead", r->ns, series);
   if (!ddl_enter(r->op, sh, r->ns, err)) return false;
   bool ok = drop_entered(r, reply, err);
   ddl_leave(sh, r->ns);

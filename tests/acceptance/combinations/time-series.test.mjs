@@ -313,3 +313,9 @@ test('zones and the commands on chunks accept the names of the buckets', async (
   await db.collection('zoned').drop();
   assert.deepEqual(await zones(), []);
 });
+
+test('a drop of the buckets fails, and names the time series', async () => {
+  await filled('kept');
+  await assert.rejects(buckets('kept').drop(), { code: 20, message: /Drop the time series weather.kept/ });
+  await db.command({ drop: 'system.buckets.absent' });
+});
