@@ -213,7 +213,7 @@ static bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const char *series = buckets_series_namespace(r->op->arena, r->ns);
   if (series && store_collection(sh->node.store, series))
-    return error_set(err, ERR_IllegalOperation, "Cannot drop %s. Drop the time series %s instead", r->ns, series);
+    return error_set(err, ERR_InvalidNamespace, "Cannot drop %s. Drop the time series %s instead", r->ns, series);
   if (!ddl_enter(r->op, sh, r->ns, err)) return false;
   bool ok = drop_entered(r, reply, err);
   ddl_leave(sh, r->ns);

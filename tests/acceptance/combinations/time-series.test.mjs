@@ -316,6 +316,6 @@ test('zones and the commands on chunks accept the names of the buckets', async (
 
 test('a drop of the buckets fails, and names the time series', async () => {
   await filled('kept');
-  await assert.rejects(buckets('kept').drop(), { code: 20, message: /Drop the time series weather.kept/ });
+  await assert.rejects(buckets('kept').drop(), { code: 73, message: /Drop the time series weather.kept/ });
   await db.command({ drop: 'system.buckets.absent' });
 });
