@@ -356,7 +356,8 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "shutdown"))
     return options_shut_down_owner(a, p.options, &err) ? 0 : refuse(d, err.message, EXIT_FAILURE);
-  self_restart_prepare(arguments_for_restart(a, &p, argc, arguments));
+  const char *lock = strcmp(d->program, "mongos") != 0 ? options_lock_path(a, p.options) : NULL;
+  bool restarted = self_restart_prepare(arguments_for_restart(a, &p, argc, arguments), lock);
   start_note_expect_daemon(a, true);
   // Tools that start MongoDB look for processes of this name.
   if (options_has(p.options, "mongod")) (void)prctl(PR_SET_NAME, "mongod");
@@ -364,7 +365,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (!p.security) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_int(p.options, "port", -1) == 0) options_set(p.options, "port", any_port(a));
   const char *log_path = options_string(p.options, "logpath", NULL);
-  bool background = options_has(p.options, "fork");
+  bool background = options_has(p.options, "fork") && !restarted;
   if (background && !log_path)
     return refuse(d, "--fork needs --logpath, because a background process has no standard output", EXIT_BAD_OPTIONS);
   if (!log_open(log_path, options_has(p.options, "logappend"), &err)) return refuse(d, err.message, EXIT_FAILURE);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/clock.h"
 #include "common/net/remote/control.h"
 
 bool runs_in_container(void) {
@@ -17,6 +18,12 @@ bool runs_in_pod(void) {
 const char *kubectl_command(struct arena *a) {
   const char *name = getenv("SHARDLET_POD_NAMESPACE");
   return name && *name ? arena_printf(a, "kubectl -n %s", name) : "kubectl";
+}
+
+int64_t own_instance(void) {
+  static int64_t instance;
+  if (!instance) instance = (int64_t)(random_u64() | 1);
+  return instance;
 }
 
 const char *own_hostname(struct arena *a) {

@@ -14,6 +14,8 @@ bool runs_in_pod(void);
 // Returns "kubectl", followed by the option for this pod's namespace if the namespace is known.
 const char *kubectl_command(struct arena *a);
 const char *own_hostname(struct arena *a);
+// Returns a random number that identifies this process. Containers can share both a host name and a process id.
+int64_t own_instance(void);
 bool is_loopback_host(const char *host);
 // Returns the id without the default port, and without the domain of a Kubernetes Service.
 const char *short_host(struct arena *a, const char *id);

@@ -246,7 +246,8 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   fault_records_append(r->body, reply);
   cluster_id_append(reply);
   if (extension.append) extension.append(extension.ctx, reply);
-  BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));
+  BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)), "instance",
+              BCON_INT64(own_instance()));
   return true;
 }
 

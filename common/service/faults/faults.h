@@ -10,7 +10,7 @@
 //   isolated         true while the process is cut off the network
 //   cutFrom          the ids of the daemons from which it is cut; a launcher keeps this list itself
 //   linkVersion      the highest version among its links
-//   pid, hostname
+//   pid, hostname, instance (see own_instance())
 //
 // The fields of write_blocks_append_state() and the following ones are omitted unless they are set:
 //

@@ -1,10 +1,12 @@
 #include "common/service/faults/self_restart.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -34,7 +36,7 @@ static void stay_down(int64_t ms) {
   (void)pthread_sigmask(SIG_SETMASK, &previous, NULL);
 }
 
-void self_restart_prepare(char **arguments) {
+bool self_restart_prepare(char **arguments, const char *lock_path) {
   const char *setting = getenv("SHARDLET_SELF_RESTART");
   char *state = getenv(RESTART_VARIABLE);
   restart_arguments = arguments;
@@ -44,15 +46,19 @@ void self_restart_prepare(char **arguments) {
   (void)sigemptyset(&resume);
   (void)sigaddset(&resume, SIGCONT);
   if (is_enabled) (void)pthread_sigmask(SIG_BLOCK, &resume, NULL);
-  if (!state) return;
+  if (!state) return false;
   int64_t down_ms = strtoll(state, &state, 10);
   last_halt.at_ms = strtoll(state, &state, 10);
   last_halt.for_ms = strtoll(state, &state, 10);
   (void)snprintf(last_halt.fault, sizeof last_halt.fault, "%s", state + strspn(state, " "));
   (void)unsetenv(RESTART_VARIABLE);
   (void)prctl(PR_SET_NAME, basename(arguments[0])); // execv() has named the process "exe".
+  int lock = lock_path ? open(lock_path, O_RDONLY | O_CLOEXEC) : -1;
+  if (lock >= 0) (void)flock(lock, LOCK_EX | LOCK_NB);
   stay_down(down_ms);
+  if (lock >= 0) (void)close(lock);
   while (waitpid(-1, NULL, WNOHANG) > 0) continue; // A crash kills the script workers, but does not reap them.
+  return true;
 }
 
 void self_restart_request(void) {

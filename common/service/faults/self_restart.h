@@ -17,8 +17,9 @@ extern struct last_halt {
 } last_halt;
 
 // Prepares the process before it starts any thread. `arguments` ends with NULL, and must outlive the other calls.
-// After a restart, blocks until the fault is over, and exits with 0 if SIGTERM or SIGINT arrives meanwhile.
-void self_restart_prepare(char **arguments);
+// After a restart, blocks until the fault is over, and returns true. Meanwhile, it exits with 0 at SIGTERM or SIGINT, and
+// holds the lock at `lock_path` unless that is NULL, so that --shutdown finds the process.
+bool self_restart_prepare(char **arguments, const char *lock_path);
 
 // Makes the daemon restart instead of exiting, and stay down until `last_halt` is over.
 void self_restart_request(void);

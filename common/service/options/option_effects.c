@@ -144,11 +144,15 @@ bool options_apply_to_log(struct arena *a, const struct option *table, const str
   return true;
 }
 
+const char *options_lock_path(struct arena *a, const struct options *o) {
+  return arena_printf(a, "%s/store.lock", options_string(o, "dbpath", "."));
+}
+
 bool options_shut_down_owner(struct arena *a, const struct options *o, struct error *err) {
   const char *directory = options_string(o, "dbpath", ".");
   char text[24] = "";
   // The owner holds this lock for as long as it lives, so the process id in a locked file is never stale.
-  int fd = open(arena_printf(a, "%s/store.lock", directory), O_RDONLY | O_CLOEXEC);
+  int fd = open(options_lock_path(a, o), O_RDONLY | O_CLOEXEC);
   bool owned = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && read(fd, text, sizeof text - 1) > 0;
   pid_t owner = owned ? (pid_t)strtol(text, NULL, 10) : 0;
   bool ok = owner > 0 || error_set(err, ERR_BadValue, "no daemon is running with the data directory %s", directory);

@@ -1,7 +1,6 @@
 #include "common/tools/control/halts.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
@@ -19,9 +18,8 @@ bool halt_is_temporary(const char *name, const bson_t *request) {
   return !strcmp(name, "restart") || doc_has(request, "for");
 }
 
-// Every container's daemon has the process id 1, so the host name must match too.
-static bool is_this_process(struct arena *a, const struct roster_daemon *d) {
-  return doc_i64(d->faults, "pid", 0) == getpid() && !strcmp(doc_str(d->faults, "hostname", ""), own_hostname(a));
+static bool is_this_process(const struct roster_daemon *d) {
+  return doc_i64(d->faults, "instance", 0) == own_instance();
 }
 
 static bool is_halting(const bson_t *faults) {
@@ -33,8 +31,8 @@ static bool halt(struct operation *op, const struct controller *c, struct roster
                  int64_t for_ms, struct error *err) {
   bson_t *command = arena_bson(op->arena);
   BCON_APPEND(command, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms));
-  bool ok = is_this_process(op->arena, d) ? self_halt_after_reply(c->client, fault, for_ms, err)
-                                          : daemon_call(op, d, command, CALL_MS, NULL, err);
+  bool ok = is_this_process(d) ? self_halt_after_reply(c->client, fault, for_ms, err)
+                               : daemon_call(op, d, command, CALL_MS, NULL, err);
   if (!ok) return error_prefix(err, "%s", d->name);
   d->responds = false; // A probe of a paused daemon would only delay the reply.
   d->silent = !strcmp(fault, "pause");
@@ -70,7 +68,7 @@ static bool restart(struct operation *op, const struct controller *c, struct ros
     return false;
   struct disturbance change = {clock_mono_us()};
   if (!halt(op, c, d, "stop", 0, err)) return false;
-  if (is_this_process(op->arena, d)) return true;
+  if (is_this_process(d)) return true;
   if (!await_return(op, c, d, err)) return false;
   if (!d->is_router) c->settle(op, c, d, change, outcome);
   return true;
@@ -83,7 +81,7 @@ static struct daemon_list restart_order(struct arena *a, const struct daemon_lis
   for (int round = CONFIG; round <= THIS_PROCESS; round++) {
     for (struct roster_daemon **d = targets->items; d < targets->items + targets->n; d++) {
       int turn = (*d)->is_router ? ROUTERS : ((*d)->is_config ? CONFIG : SHARDS) + daemon_is(*d, "primary");
-      if (round == (is_this_process(a, *d) ? THIS_PROCESS : turn)) daemon_list_add(a, &order, *d);
+      if (round == (is_this_process(*d) ? THIS_PROCESS : turn)) daemon_list_add(a, &order, *d);
     }
   }
   return order;
@@ -99,7 +97,7 @@ static bool restart_all(struct operation *op, const struct controller *c, const 
     if (!restart(op, c, order.items[i], &outcome, err))
       return i > 0 && error_prefix(err, "The restart ended after %zu of %zu daemons", i, order.n);
   const struct roster_daemon *last = order.items[order.n - 1];
-  bool includes_self = is_this_process(a, last);
+  bool includes_self = is_this_process(last);
   struct daemon_list finished = {order.items, order.n - includes_self};
   int64_t ms = clock_mono_ms() - begun_ms;
   const char *text = !finished.n ? ""
@@ -148,7 +146,7 @@ bool request_halt(struct operation *op, const struct controller *c, const bson_t
   for (size_t i = 0; i < targets.n; i++) {
     if (!halt(op, c, targets.items[i], pauses ? "pause" : is_clean ? "stop" : "kill", fault.for_ms, err))
       return fault_fail_partly(a, &(struct daemon_list){targets.items, i}, err);
-    waits &= !is_this_process(a, targets.items[i]); // Its fault begins only after the reply.
+    waits &= !is_this_process(targets.items[i]); // Its fault begins only after the reply.
   }
   if (waits) c->settle(op, c, targets.items[0], fault, &outcome);
   bool one = targets.n == 1;

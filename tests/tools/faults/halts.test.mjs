@@ -1,13 +1,16 @@
 // Without a launcher, the daemons run `kill --for`, `pause --for` and `restart` themselves, and stay the same processes.
 // tests/release/docs/compose/service.mjs tests this under Docker.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { longOnly, quickToo } from '../../support/environment.mjs';
+import { bin, longOnly, quickToo } from '../../support/environment.mjs';
 import { commandsOn, startWithoutLauncher, timesOut } from '../../support/fault-commands.mjs';
 import { openPage } from '../../support/live-view.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
+import { isRunning } from '../../support/outcome.mjs';
+import { isListening, reservePorts } from '../../support/ports.mjs';
 import { shardlet, work, write } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { administer } from '../../support/wire.mjs';
@@ -50,6 +53,25 @@ test('a paused or stopped member does not answer, and SIGTERM ends a killed one'
   assert.deepEqual([(await haltOf(member)).fault, starts(member)], ['stop', 2]);
   await run('kill sh1 --for 60m');
   await member.stop();
+});
+
+test('a forked daemon keeps its process id, and --shutdown ends it while it is killed', async t => {
+  const port = await reservePorts(), host = `127.0.0.1:${port}`, { run } = commandsOn(`mongodb://${host}/`), data = `${work}/forked`;
+  const mongod = (...words) => execFileSync(`${bin}/shardd`, ['--dbpath', data, ...words], { encoding: 'utf8' });
+  fs.mkdirSync(data);
+  const pid = Number(/process: (\d+)/.exec(mongod('--port', port, '--replSet', 'rs', '--initiate', host, '--fork', '--logpath', `${data}.log`,
+    '--setParameter', 'enableTestCommands=1'))[1]);
+  t.after(() => isRunning(pid) && process.kill(pid, 'SIGKILL'));
+  const untilPrimary = () => untilNoError(async () => (await administer(host, { hello: 1 })).isWritablePrimary);
+  await untilPrimary();
+  await run(`kill ${host} --for 100ms`);
+  await until(async () => (await haltOf({ hostPort: host })).ended);
+  assert.equal(Number((await administer(host, { _shardletFaults: 1 })).pid), pid);
+  await untilPrimary();
+  await run(`kill ${host} --for 60m`);
+  await until(async () => !await isListening(port));
+  await untilNoError(async () => mongod('--shutdown') === '');
+  await until(() => !isRunning(pid));
 });
 
 test('a restart takes one daemon at a time, and its controller last', async t => {
