@@ -11,7 +11,7 @@ const PACKAGE_FILE = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/(.*)$/;
 const observers = new Map();
 /** @type {Set<string>} the paths of those files in their packages */
 const observedPaths = new Set();
-/** @type {Map<string, {code: string, lineOffset: number}>} the code that runs under the name of a file, after any transformation */
+/** @type {Map<string, {code: string, lineOffset: number, map?: string}>} the code that runs under the name of a file, after any transformation */
 const compiled = new Map();
 
 /** @type {Map<string, {name?: string, version?: string}>} by the package's folder */
@@ -62,6 +62,16 @@ function noteCode(code, options) {
 }
 
 /**
+ * Remembers the source map of a script that is about to run, because Vitest 5 keeps the map outside the code.
+ * @param {any} context the script's global object
+ * @param {any} options the options of `vm`
+ */
+function noteMap(context, options) {
+  const script = compiled.get(options?.filename);
+  if (script) script.map = context?.__vitest_worker__?.evaluatedModules?.getModuleById?.(options.filename)?.meta?.sourceMap;
+}
+
+/**
  * @param {((exports: any) => void) | undefined} observer
  * @param {any} module
  */
@@ -99,6 +109,7 @@ vm.compileFunction = new Proxy(vm.compileFunction, {
 vm.runInThisContext = new Proxy(vm.runInThisContext, {
   apply(target, receiver, args) {
     noteCode(args[0], args[1]);
+    noteMap(globalThis, args[1]);
     return Reflect.apply(target, receiver, args);
   },
 });
@@ -108,10 +119,11 @@ vm.Script = new Proxy(vm.Script, {
   construct(target, args, newTarget) {
     const observer = noteCode(args[0], args[1]), script = Reflect.construct(target, args, newTarget);
     const key = 'Object.<anonymous>', { runInContext } = script;
-    if (!observer) return script;
+    if (!observer && !compiled.has(args[1]?.filename)) return script;
     script.runInContext = (/** @type {any[]} */ ...context) => {
+      noteMap(context[0], args[1]);
       const value = Reflect.apply(runInContext, script, context);
-      if (typeof value?.[key] === 'function') value[key] = observed(value[key], observer);
+      if (observer && typeof value?.[key] === 'function') value[key] = observed(value[key], observer);
       return value;
     };
     return script;

@@ -52,7 +52,8 @@ const mayBeApplication = memoized(name => {
 /** Returns the source map of a script. Only Node.js has seen the output of a loader of ES modules. */
 const mappingOf = memoized(/** @returns {Mapping | undefined} */ name => {
   const file = pathOf(name), folder = path.dirname(file);
-  const code = name.startsWith('data:') ? unescape(name) : compiled.get(name)?.code;
+  const script = compiled.get(name), code = name.startsWith('data:') ? unescape(name) : script?.code;
+  if (typeof script?.map === 'string') return { map: new SourceMap(JSON.parse(script.map)), folder };
   const known = code?.includes(MAP_COMMENT) || (code && !/\.[cm]?ts$/.test(file)) ? undefined : findSourceMap(name);
   if (known) return { map: known, folder };
   const text = code ?? linesOf(file).join('\n'), start = text.lastIndexOf(MAP_COMMENT);

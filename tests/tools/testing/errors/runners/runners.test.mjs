@@ -49,7 +49,8 @@ const assertions = ['e => chai.expect(e).to.be.null', 'e => chai.assert.ifError(
   'e => assert.equal(e, null)', 'e => assert(!e)', 'assert.ifError', '(e, n) => should(n).equal(0)'];
 const deliveries = ['.then(n => { done(null, n); }).catch(error => { done(error); })', '.catch(error => setImmediate(() => done(error)))'];
 write('careful.cjs', `module.exports = [${assertions.flatMap(() => deliveries.map(text => `(c, done) => { c.countDocuments()${text}; }`)).join(',\n')}];`);
-write('test/assertions.cjs', `const assert = require('node:assert'), chai = require('${modules}/chai'), should = require('${modules}/should/as-function');
+// Jest cannot require the later versions of Chai, which are ES modules.
+write('test/assertions.cjs', `const assert = require('node:assert'), chai = require('${modules}/' + (globalThis.it ? 'chai-4' : 'chai')), should = require('${modules}/should/as-function');
   const expect = globalThis.expect ?? require('${modules}/expect').expect, callbacks = [${assertions}];
   const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI, { maxPoolSize: 1, minHeartbeatFrequencyMS: 10 });
   async function run() {
