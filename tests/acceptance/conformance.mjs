@@ -19,8 +19,12 @@ const work = newFolder('conformance'), source = process.argv[2];
 
 // The runner finds its modules beside itself, and its own folder may be read-only.
 assert.ok(fs.existsSync(path.join(source, 'run.mjs')), `${source} does not contain the conformance runner.`);
-execFileSync('cp', ['-r', '--no-preserve=mode', 'run.mjs', 'lib', 'data', 'package.json', 'driver-deviations.json', work], { cwd: source });
-fs.symlinkSync(path.join(root, 'tests/node_modules'), path.join(work, 'node_modules'));
+execFileSync('cp', ['-r', '--no-preserve=mode', 'run.mjs', 'lib', 'data', 'driver-deviations.json', work], { cwd: source });
+// It is written for version 7 of the driver.
+const driver = path.join(root, 'tests/acceptance/applications/driver-7');
+fs.copyFileSync(`${driver}/package.json`, `${work}/package.json`);
+fs.copyFileSync(`${driver}/package-lock.json`, `${work}/package-lock.json`);
+execFileSync('npm', ['ci', '--ignore-scripts', '--no-bin-links', '--no-audit', '--no-fund', '--loglevel=error'], { cwd: work });
 
 async function run(uri, suites, ...options) {
   const known = path.join(import.meta.dirname, 'conformance-known.txt');

@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { EntitySchema, MikroORM } from '@mikro-orm/mongodb';
 import mongoose from 'mongoose';
-import { startShardlet, underTest } from '../../oracle/servers.mjs';
+import { startShardlet } from '../../oracle/servers.mjs';
 import { randomNumbers } from '../../support/random.mjs';
 import { seed } from '../../support/environment.mjs';
 
@@ -39,7 +39,7 @@ async function stepDown(shard) {
   await set.db('admin').command({ replSetStepDown: 10 }).finally(() => set.close());
 }
 
-/** Runs work(), which carries out the plans in a database. Its ledger is created by the first transaction. */
+/** Runs work(), which carries out the plans in a database. A transaction on two shards cannot create the ledger. */
 async function bank(name, work, failingShard) {
   const db = client.db(name), ns = `${name}.accounts`, middle = { _id: ACCOUNTS / 2 + 1 };
   const accounts = range(ACCOUNTS).map(i => ({ _id: i + 1, balance: BALANCE }));
@@ -48,6 +48,7 @@ async function bank(name, work, failingShard) {
   await admin.command({ split: ns, middle });
   await admin.command({ moveChunk: ns, find: middle, to: 'sh2' });
   await db.collection('accounts').insertMany(accounts);
+  await db.createCollection('ledger');
   const failover = async () => {
     while (!await db.collection('ledger').findOne()) await sleep(5);
     await stepDown(failingShard);
@@ -64,8 +65,7 @@ async function bank(name, work, failingShard) {
 /** transfer(t, last): last() is called at the end of its transaction. */
 async function carryOut(db, transfer) {
   await assert.rejects(transfer(regretted, () => { throw regret; }), regret);
-  // A shard key rule creates a collection outside the transaction, so the collection remains.
-  if (!underTest) assert.deepEqual(await db.listCollections({ name: 'ledger' }).toArray(), []);
+  assert.equal(await db.collection('ledger').countDocuments(), 0);
   await Promise.all(plans.map(async plan => { for (const t of plan) await transfer(t, () => {}); }));
 }
 
@@ -119,9 +119,5 @@ test('transactional of MikroORM', limit, () => bank('mikro', async db => {
     await sleep(random() * 50);
     return transfer(t, last);
   });
-  // Of two that create the ledger, one gets a write conflict at its commit, and MikroORM hides a commit's error behind one
-  // of its own. So the others wait for the first.
-  let first;
-  const afterFirst = (t, last) => t === regretted ? transfer(t, last) : first?.then(() => transfer(t, last)) ?? (first = transfer(t, last));
-  await carryOut(db, afterFirst).finally(() => orm.close());
+  await carryOut(db, transfer).finally(() => orm.close());
 }));

@@ -52,7 +52,7 @@ test('the cluster on three machines requires a login, and survives the isolation
   await until(() => run(laptop, status.replace(',db2,db3', '')).then(() => false, ({ stdout }) => /no primary in sh1/.test(stdout)));
   const table = await untilNoError(() => run(laptop, status));
   assert.match(table, /as db[23] sees it[^]*The router db1 cannot reach the primary of sh1\./);
-  assert.match(table, /db[23] cannot reach the router db1\. It is unknown whether clients can\./);
+  assert.match(table, /db1 does not respond to db[23]\. It is unknown whether clients reach it\./);
   await w.event('watch', { router: name => /^db[23]/.test(name) });
   await w.event('router', { text: text => /^db1 does not respond to db[23]/.test(text) });
   endDrops();
