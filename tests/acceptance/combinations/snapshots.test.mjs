@@ -204,3 +204,13 @@ test('the config servers forget migrations after minSnapshotHistoryWindowInSecon
   await until(async () => await move(c, 10, turn++ % 2 ? 'sh2' : 'sh1') && !await moves.findOne({ _id }));
   await fails(c.findOne({}, { session }), STALE_CHUNK_HISTORY);
 });
+
+test('closing a cursor of a snapshot session ends it, so it delays no deletion of orphans', async t => {
+  const c = await sharded('closed'), cursor = c.find({}, { session: await snapshot(t), batchSize: 1 });
+  const idle = () => admin.aggregate([{ $currentOp: { idleCursors: true } }, { $match: { type: 'idleCursor', ns: c.namespace } }]).toArray();
+  await cursor.next();
+  assert.equal((await idle()).length, 1);
+  await cursor.close();
+  await until(async () => (await idle()).length === 0);
+  await move(c, 10, 'sh2');
+});
