@@ -28,22 +28,31 @@ static void refuse_upsert_in_transaction(const struct execution *x, struct error
   (void)moved_refuse(err);
 }
 
-// The errors of a reply, by the child's numbers: NULL where there is none.
-static struct error **errors_by_number(struct execution *x, const struct batch_child *c, const bson_t *reply) {
-  struct arena *a = x->r->op->arena;
+// The error documents of a reply, by the child's numbers. They point into the reply, and are zero where there is none.
+static bson_value_t *errors_by_number(struct execution *x, const struct batch_child *c, const bson_t *reply) {
   bson_t list, entry;
   bson_iter_t it;
   if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list)) return NULL;
-  struct error **errors = arena_zalloc(a, c->n * sizeof *errors);
+  bson_value_t *errors = arena_zalloc(x->r->op->arena, c->n * sizeof *errors);
   while (bson_iter_next(&it)) {
-    struct error *e = arena_zalloc(a, sizeof *e);
-    int64_t index;
     iter_doc(&entry, &it);
-    write_error_parse(a, &entry, &index, e);
-    refuse_upsert_in_transaction(x, e);
-    if (index >= 0 && (size_t)index < c->n) errors[index] = e;
+    int64_t index = doc_i64(&entry, "index", -1);
+    if (index >= 0 && (size_t)index < c->n) errors[index] = *bson_iter_value(&it);
   }
   return errors;
+}
+
+// Returns NULL if `found` is no error document, and otherwise fills and returns `e`.
+static const struct error *parse_error(struct execution *x, const bson_value_t *found, struct error *e) {
+  if (found->value_type != BSON_TYPE_DOCUMENT) return NULL;
+  bson_t entry;
+  int64_t index;
+  // A batch can have 100,000 errors. Even an interrupted command must learn what the shard has done, so it continues.
+  (void)op_yield_if_due(x->r->op, NULL);
+  doc_view(&entry, found->value.v_doc.data, found->value.v_doc.data_len);
+  write_error_parse(x->r->op->arena, &entry, &index, e);
+  refuse_upsert_in_transaction(x, e);
+  return e;
 }
 
 // The statement goes through two phases in a round of its own, which finds out where the document belongs.
@@ -84,7 +93,7 @@ static void count_once(struct execution *x, const struct batch_child *c, const b
 }
 
 void write_digest_reply(struct execution *x, const struct batch_child *c, const bson_t *reply) {
-  struct error **errors = errors_by_number(x, c, reply);
+  const bson_value_t *errors = errors_by_number(x, c, reply);
   bson_value_t matched;
   if (!doc_value(reply, "matched", &matched) || matched.value_type != BSON_TYPE_BINARY) matched = value_null();
   if (!answered_already(x, reply)) {
@@ -93,7 +102,8 @@ void write_digest_reply(struct execution *x, const struct batch_child *c, const 
   }
   bool stopped = false; // an ordered child executes nothing after an error
   for (size_t i = 0; i < c->n; i++) {
-    const struct error *e = errors != NULL ? errors[i] : NULL;
+    struct error parsed;
+    const struct error *e = errors != NULL ? parse_error(x, &errors[i], &parsed) : NULL;
     if (stopped) {
       note(x, c, i, CHILD_NOT_REACHED, false);
     } else if (e == NULL) {

@@ -84,6 +84,28 @@ test('every command is logged from level 1 of its component on', async () => {
   assert((await logged(router, 'Slow query')).some(line => line.command.ping === 'loud'));
 });
 
+/** Runs a command, and returns its reply with the number of yields that the server has logged. */
+async function countYields(client, database, command) {
+  const log = level => client.db('admin').command({ setParameter: 1, logComponentVerbosity: { command: level } });
+  await log(1);
+  const reply = await client.db(database).command(command).finally(() => log(-1));
+  return { reply, yields: (await logged(client, 'Slow query')).findLast(line => Object.keys(command)[0] in line.command).numYields };
+}
+
+test('a list of sessions yields while it parses many users', async () => {
+  const users = range(200000).map(i => ({ user: `u${i}`, db: 'a' }));
+  const { yields } = await countYields(sh2, 'admin', { aggregate: 1, pipeline: [{ $listLocalSessions: { users } }], cursor: {} });
+  assert(yields > 3, `${yields} yields`);
+});
+
+test('a router yields while it reads the errors of a large batch, and reports them all', async () => {
+  const many = range(20000).map(_id => ({ _id })), command = { insert: 'c', documents: many, ordered: false };
+  await router.db('duplicates').command(command);
+  const { reply: { writeErrors }, yields } = await countYields(router, 'duplicates', command);
+  assert.deepEqual(writeErrors.map(({ index, code }) => [index, code]), many.map(({ _id }) => [_id, 11000]));
+  assert(yields > 0);
+});
+
 test('$queryStats counts by shape, without values, and without names if asked', quickToo(), async () => {
   const c = await sharded('shapes', documents);
   const stats = (options = {}) => admin.aggregate([{ $queryStats: options }, { $sort: { 'metrics.execCount': -1 } }]).toArray();

@@ -87,7 +87,8 @@ static bool add_user(struct stage_parser *p, const char *path, const bson_iter_t
 
 // That a user sees only their own without `allUsers` is seen to where users are known (common/auth).
 static bool parse_sessions(struct stage_parser *p, struct stage *s, bool *added) {
-  const char *name = s->type->name;
+  const char *name = s->type->name, *path = arena_printf(p->arena, "%s.users", name);
+  struct budget *budget = p->vars ? variables_budget(p->vars) : NULL;
   bson_t *names = arena_bson(p->arena), *filter = arena_bson(p->arena);
   bson_iter_t it, user;
   bool all = false;
@@ -101,18 +102,20 @@ static bool parse_sessions(struct stage_parser *p, struct stage *s, bool *added)
     if (!has_type(p, name, &it, is_all ? BSON_TYPE_BOOL : BSON_TYPE_ARRAY)) return false;
     if (is_all) all = bson_iter_bool(&it);
     for (bool more = !is_all && bson_iter_recurse(&it, &user); more && bson_iter_next(&user);)
-      if (!add_user(p, arena_printf(p->arena, "%s.users", name), &user, names)) return false;
+      if (!budget_spend(budget, 4, p->err) || !add_user(p, path, &user, names)) return false;
   }
   if (bson_empty(names)) return true;
   if (all) return error_set(p->err, ERR_UnsupportedFormat, "%s takes either allUsers or users, not both", name);
   BCON_APPEND(filter, "user.name", "{", "$in", BCON_ARRAY(names), "}");
-  s->state = match_parse(p->arena, filter, &(struct match_options){0}, p->err);
+  s->state = match_parse(p->arena, filter, &(struct match_options){.budget = budget}, p->err);
   return s->state != NULL;
 }
 
 static bool next_session(struct stage *s, const bson_t **doc, struct error *err) {
-  while (stage_pull(s, doc, err))
+  while (stage_pull(s, doc, err)) {
     if (!*doc || !s->state || match_doc(s->state, *doc)) return true;
+    if (!match_ok(s->state, err)) return false;
+  }
   return false;
 }
 
