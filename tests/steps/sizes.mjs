@@ -90,7 +90,7 @@ const cases = {
   },
   async 'many chunks'({ c, db, ns, admin }) {
     await admin({ shardCollection: ns, key: { k: 'hashed' } });
-    await c.insertOne({ k: 1 });
+    await load(c, 100000, small); // each chunk needs about ten documents
     await admin({ reshardCollection: ns, key: { _id: 'hashed' }, numInitialChunks: 8192 });
     await c.find().toArray();
     await admin({ balancerCollectionStatus: ns });
@@ -124,7 +124,9 @@ const cases = {
 const folder = newFolder('sizes'), file = process.env.SHARDLET_STEPS ??= `${folder}/steps.jsonl`;
 fs.writeFileSync(file, '');
 const recorded = () => fs.readFileSync(file, 'utf8').split('\n').filter(Boolean).map(line => JSON.parse(line));
-const cluster = await launchCluster({ data: `${folder}/data` }), client = new MongoClient(cluster.uri), admin = command => client.db('admin').command(command);
+// A busy machine needs more than the default minute for the large transactions.
+const cluster = await launchCluster({ data: `${folder}/data`, setParameter: { transactionLifetimeLimitSeconds: 3600 } });
+const client = new MongoClient(cluster.uri), admin = command => client.db('admin').command(command);
 let failed = false;
 try {
   await admin({ balancerStop: 1 });
