@@ -10,12 +10,16 @@ enum {
   RELEASE_MS = 3000,
 };
 
+static bool lags(const struct db *d) {
+  return d->checkpoint == CHECKPOINT_THROTTLED ||
+         (d->checkpoint == CHECKPOINT_RUNNING && d->wal_bytes > db_wal_limit(d));
+}
+
+// Every write asks this, so it skips the closed files, whose number has no limit and whose WALs cannot grow.
 static bool checkpoint_lags(const struct store *s) {
-  for (const struct db *d = s->all; d; d = d->next) {
-    if (d->checkpoint == CHECKPOINT_THROTTLED) return true;
-    if (d->checkpoint == CHECKPOINT_RUNNING && d->wal_bytes > db_wal_limit(d)) return true;
-  }
-  return false;
+  for (const struct db *d = s->newest; d; d = d->older)
+    if (lags(d)) return true;
+  return lags(&s->catalog) || lags(&s->internal);
 }
 
 static bool awaits_wal_release(struct store *s, int64_t since_ms) {

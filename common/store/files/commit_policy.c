@@ -192,14 +192,17 @@ bool policy_defers_commits(const struct store *s) {
   return false;
 }
 
+static bool must_not_grow(const struct store *s, const struct db *d) {
+  return d->commit_mode == COMMIT_DEFERRED &&
+         (replay_reaches(s, d, OVERDUE) ||
+          (d->checkpoint != CHECKPOINT_NONE && d->bulk_load && d->dirty_bytes > PASS_BYTES));
+}
+
+// This is asked for each entry, so it skips the closed files, which have no transaction.
 bool policy_holds(const struct store *s) {
-  for (const struct db *d = s->all; d; d = d->next) {
-    if (d->commit_mode != COMMIT_DEFERRED) continue;
-    if (replay_reaches(s, d, OVERDUE) ||
-        (d->checkpoint != CHECKPOINT_NONE && d->bulk_load && d->dirty_bytes > PASS_BYTES))
-      return true;
-  }
-  return false;
+  for (const struct db *d = s->newest; d; d = d->older)
+    if (must_not_grow(s, d)) return true;
+  return must_not_grow(s, &s->catalog) || must_not_grow(s, &s->internal);
 }
 
 size_t policy_checkpoint_bytes(const struct db *d) {
