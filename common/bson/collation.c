@@ -351,8 +351,13 @@ void collation_append_key(const struct collation *c, const char *s, size_t n, st
   size_t cap = 0;
   if (n > FEW) text = array_grow(NULL, &cap, n, sizeof *text);
   (void)u_strFromUTF8WithSub(text, (int32_t)(n > FEW ? n : FEW), &length, s, (int32_t)n, 0xFFFD, NULL, &status);
-  int32_t size = ucol_getSortKey(c->collator, text, length, key, sizeof bytes);
-  if (size > (int32_t)sizeof bytes) {
+  // ICU computes the whole key even if it does not fit, so a long string gets enough room for nearly any key at once.
+  size_t room = 2 * n > sizeof bytes ? 2 * n : sizeof bytes;
+  cap = 0;
+  if (room > sizeof bytes) key = array_grow(NULL, &cap, room, 1);
+  int32_t size = ucol_getSortKey(c->collator, text, length, key, (int32_t)room);
+  if ((size_t)size > room) {
+    if (key != bytes) free(key);
     cap = 0;
     key = array_grow(NULL, &cap, (size_t)size, 1);
     size = ucol_getSortKey(c->collator, text, length, key, size);

@@ -265,7 +265,8 @@ enum sphere_fault sphere_add_polygon(struct sphere_shape *s, const struct sphere
     polygon->Init(std::move(loops.front()));
   else
     polygon->InitNested(std::move(loops));
-  if (polygon->FindValidationError(&error)) {
+  // One valid loop is a valid polygon, and checking it again would build a second index of its edges.
+  if (n > 1 && polygon->FindValidationError(&error)) {
     tell(error, why, room);
     return SPHERE_POLYGON;
   }

@@ -115,6 +115,6 @@ void match_begin_planning(const struct match *m) {
 }
 
 bool match_planning_is_late(const struct match *m) {
-  enum { PLANNING_MS = 250 };
+  enum { PLANNING_MS = 150 }; // planning does not yield, and its last index may take another 100 ms
   return m->runtime->planned && budget_ticks - m->runtime->planning_tick >= PLANNING_MS / BUDGET_TICK_MS;
 }
