@@ -80,11 +80,11 @@ const cases = {
     await load(c, MANY, _id => ({ _id }));
     await c.insertOne({ text: 'x'.repeat(7 * MANY) });
   },
-  async 'a large batch'({ c, ns, admin }) {
+  async 'a large batch'({ c, db, ns, admin }) {
     await admin({ shardCollection: ns, key: { _id: 'hashed' } });
     const documents = range(Math.min(MANY / 2, 100000), small);
     await c.insertMany(documents, { ordered: false });
-    await c.insertMany(documents, { ordered: false }).catch(error => error.code === 11000 || Promise.reject(error));
+    await db.command({ insert: 'c', documents, ordered: false }); // insertMany() would spend minutes on so many errors
     await c.find({ _id: { $in: documents.map(doc => doc._id) } }).toArray();
     await c.bulkWrite(documents.map(({ _id }) => ({ deleteOne: { filter: { _id } } })), { ordered: false });
   },
