@@ -2,6 +2,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/key.h"
+#include "common/net/loop/work.h"
 #include "common/service/requests/rejection.h"
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
@@ -89,8 +90,12 @@ static int compare_distinct(const void *a, const void *b) {
 }
 
 // The union of the shards' values, each once, ascending: also those of one shard, which gives them as it finds them.
-static void reply_union(struct arena *a, const struct collation *c, const struct shard_call *calls, size_t n,
-                        bson_t *reply) {
+// Yields, because there can be a million values.
+static bool reply_union(struct operation *op, const struct collation *c, const struct shard_call *calls, size_t n,
+                        bson_t *reply, struct error *err) {
+  struct budget budget = {0};
+  work_yields(op, &budget, NULL, NULL);
+  bool ok = true;
   struct distinct_value *all = NULL;
   size_t count = 0, cap = 0;
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
@@ -98,19 +103,21 @@ static void reply_union(struct arena *a, const struct collation *c, const struct
     bson_t values;
     bson_iter_t it;
     if (!doc_doc(calls[i].reply, "values", &values) || !bson_iter_init(&it, &values)) continue;
-    while (bson_iter_next(&it)) {
+    while (ok && bson_iter_next(&it)) {
       all = array_grow(all, &cap, count + 1, sizeof *all);
       all[count].value = *bson_iter_value(&it);
       buf_clear(&encoded);
       key_append_by(c, &encoded, &all[count].value, false);
-      all[count++].key = key_copy(a, &encoded);
+      all[count++].key = key_copy(op->arena, &encoded);
+      ok = budget_spend(&budget, 2, err);
     }
   }
-  if (count > 0) qsort(all, count, sizeof *all, compare_distinct);
+  ok = ok && (count == 0 || budget_sort(&budget, all, count, sizeof *all, compare_distinct, err));
   bson_t array;
   bson_append_array_begin(reply, "values", -1, &array);
   uint32_t at = 0;
-  for (size_t i = 0; i < count; i++) {
+  for (size_t i = 0; ok && i < count; i++) {
+    ok = budget_spend(&budget, 2, err);
     if (i > 0 && key_compare(all[i - 1].key, all[i].key) == 0) continue;
     char text[16];
     const char *key;
@@ -119,6 +126,7 @@ static void reply_union(struct arena *a, const struct collation *c, const struct
   }
   bson_append_array_end(reply, &array);
   free(all);
+  return ok;
 }
 
 static bool distinct_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
@@ -129,9 +137,7 @@ static bool distinct_attempt(struct operation *op, struct router *rt, const stru
   const struct collation *collation;
   if (!collation_of(op->arena, body_collated(op->arena, p, NULL, j->r->body), &collation, err)) return false;
   if (p->kind == PLACE_NOWHERE) {
-    if (!body_filter_check(j->r, &j->filter, err)) return false;
-    reply_union(op->arena, collation, NULL, 0, j->reply);
-    return true;
+    return body_filter_check(j->r, &j->filter, err) && reply_union(op, collation, NULL, 0, j->reply, err);
   }
   if (!targets_of(j, op, p, &targets, &n, err)) return false;
   if (j->r->transaction != NULL && placement_sharded(p)) {
@@ -142,9 +148,7 @@ static bool distinct_attempt(struct operation *op, struct router *rt, const stru
   }
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, forward_body(j->r, NULL));
   shard_calls_run(j->r, op, calls, n, CALL_READ);
-  if (!shard_calls_ok(rt, p, calls, n, err)) return false;
-  reply_union(op->arena, collation, calls, n, j->reply);
-  return true;
+  return shard_calls_ok(rt, p, calls, n, err) && reply_union(op, collation, calls, n, j->reply, err);
 }
 
 bool run_distinct(struct request *r, bson_t *reply, struct error *err) {

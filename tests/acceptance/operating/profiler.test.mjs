@@ -106,6 +106,14 @@ test('a router yields while it reads the errors of a large batch, and reports th
   assert(yields > 0);
 });
 
+test('a router yields while it unites many distinct values', async () => {
+  const values = range(200000), db = router.db('distinct');
+  await db.collection('c').insertOne({ a: values.toReversed() });
+  const { reply, yields } = await countYields(router, 'distinct', { distinct: 'c', key: 'a' });
+  assert.deepEqual(reply.values, values);
+  assert(yields > 0);
+});
+
 test('$queryStats counts by shape, without values, and without names if asked', quickToo(), async () => {
   const c = await sharded('shapes', documents);
   const stats = (options = {}) => admin.aggregate([{ $queryStats: options }, { $sort: { 'metrics.execCount': -1 } }]).toArray();
