@@ -46,6 +46,17 @@ function impliedLog({ recording, facts, old, next, write }, host) {
   return { ...logAt(recording, longest), host, commit, applied: commit, majority: commit, pending: undefined, open: true };
 }
 
+/**
+ * Returns the committed part of the old primary's log by its own records, for a primary that has lost its secondaries. Its commit
+ * point then stands still, so a later record is better than an earlier one.
+ * @param {Details} e @param {string} host @returns {MemberLog}
+ */
+function committedLog({ recording, old, heard }, host) {
+  const own = [...recording.facts, ...recording.readings, ...recording.latest.values()].filter(r => r.host === host && r.lastTerm === old?.term).sort((a, b) => a.t - b.t);
+  const record = own.find(r => r.t >= heard) ?? own.at(-1);
+  return record ? { ...logAt(recording, record), last: record.commit, pending: undefined, open: true } : unknownLog(host);
+}
+
 /** Returns a member's log at a time of an episode. @param {Details} e @param {string} host @param {number} t @returns {MemberLog} */
 function memberLog(e, host, t) {
   const { recording, facts, old, next } = e, member = e.members.get(host), own = facts.filter(f => f.host === host && f.t > e.heard);
@@ -57,7 +68,10 @@ function memberLog(e, host, t) {
     const stored = facts.find(f => f.kind === 'append_acknowledged' && f.peer === host && f.host === next?.host && f.t <= t && f.index > log.last);
     return stored ? { ...log, last: stored.index, terms: termsAt(recording, stored) } : log;
   }
-  if (host === old?.host) return { ...impliedLog(e, host), open: t > e.heard };
+  if (host === old?.host) {
+    const implied = impliedLog(e, host);
+    return implied.last ? { ...implied, open: t > e.heard } : committedLog(e, host);
+  }
   // A secondary's log does not change between the old primary's last message and the next leader's first one.
   const later = own[0];
   if (later && !absent && later.kind !== 'started' && later.lastTerm <= (old?.term ?? Infinity) && later.kind !== 'first_append') return logAt(recording, later);

@@ -160,9 +160,9 @@ export function addCommit(marks, { facts, next }) {
 }
 
 /** Describes a request's wait. The bar above the steps starts at the former primary's last message, so an earlier part is named. @param {Details} e @param {string} command @param {number} sentAt @param {number} ms */
-function waitLabels({ heard }, command, sentAt, ms) {
-  const text = `The ${command} waits ${span(ms)}`;
-  return [...heard - sentAt >= 1 ? [`${text}, including ${span(heard - sentAt)} before the bar starts`] : [], text, `waits ${span(ms)}`];
+function waitLabels({ heard, claim }, command, sentAt, ms) {
+  const text = `The ${command} waits ${span(ms)}`, before = claim.values.afterMs === undefined ? 'before this picture' : 'before the bar starts';
+  return [...heard - sentAt >= 1 ? [`${text}, including ${span(heard - sentAt)} ${before}`] : [], text, `waits ${span(ms)}`];
 }
 
 /** Draws a recorded request with its first and last call to the set. @param {Marks} marks @param {Details} e @param {RequestRecord & {t: number}} r */

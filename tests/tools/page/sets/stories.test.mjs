@@ -88,6 +88,13 @@ test('a lost majority ends with the election, and names its absent members', () 
   says(outage, /no primary in rs0/, /shows a new primary/);
 });
 
+test('an outage shows the log of its primary, even if no secondary has a record of it', () => {
+  const events = eventsOf('seven-members'), firstStep = all => mainStories(all).at(-1).steps[0], { statuses, logs } = firstStep(events);
+  const ofPrimary = log => statuses[log.host].word === 'primary', { host, last } = logs.members.find(ofPrimary);
+  const alone = firstStep(events.filter(e => !['history', 'log'].includes(e.type) || e.host === host));
+  assert.equal(alone.logs?.members.find(ofPrimary).last, last);
+});
+
 test('the demonstrations of lag and of a rollback show the values of their own requests', () => {
   const [lag, rollback] = mainStories(eventsOf('demonstrations'));
   says(lag, /A majority read does not/);
