@@ -62,6 +62,18 @@ static int64_t cleanup_delay_seconds(struct operation *op, struct view *v, const
   return ask(op, v, shard, "admin", body, &reply) ? doc_i64(reply, "orphanCleanupDelaySecs", 0) : 0;
 }
 
+// Returns the wall time of the election of the shard's primary in seconds, or 0. A failover restarts the delay.
+static int64_t elected_seconds(struct operation *op, struct view *v, const char *shard) {
+  bson_t *body = arena_bson(op->arena), member;
+  const bson_t *reply;
+  bson_iter_t date;
+  BSON_APPEND_INT32(body, "replSetGetStatus", 1);
+  if (!ask(op, v, shard, "admin", body, &reply)) return 0;
+  for (struct array_reader members = array_at(reply, "members"); array_next_doc(&members, &member);)
+    if (bson_iter_init_find(&date, &member, "electionDate")) return bson_iter_time_t(&date);
+  return 0;
+}
+
 static void add_orphans(struct operation *op, struct view *v, const struct routing *r, const char *shard,
                         struct buf *to) {
   bson_t *body = arena_bson(op->arena), filter, cursor, batch;
@@ -77,7 +89,8 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
   if (!ask(op, v, shard, "config", body, &reply)) return;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
     return;
-  int64_t delay = bson_empty(&batch) ? 0 : cleanup_delay_seconds(op, v, shard);
+  if (bson_empty(&batch)) return;
+  int64_t delay = cleanup_delay_seconds(op, v, shard), elected = elected_seconds(op, v, shard);
   while (bson_iter_next(&it)) {
     bson_t task, range, min, max;
     uint64_t since = 0;
@@ -92,8 +105,8 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
     json_key(to, op->arena, &min);
     buf_add_byte(to, ',');
     json_key(to, op->arena, &max);
-    buf_printf(to, ",%lld,%llu,%lld]", (long long)doc_i64(&task, "numOrphanDocs", 0), (unsigned long long)(since >> 32),
-               (long long)delay);
+    buf_printf(to, ",%lld,%lld,%lld]", (long long)doc_i64(&task, "numOrphanDocs", 0),
+               (long long)BSON_MAX((int64_t)(since >> 32), elected), (long long)delay);
   }
 }
 

@@ -176,3 +176,14 @@ test('an action kills a member through the launcher', async () => {
   assert.ok((await act({ do: 'kill', member: 'sh1' })).ok);
   await awaitEvent('launcher', event => JSON.stringify(event).includes('"killed"'));
 });
+
+test('an election restarts the countdown of the orphans', async () => {
+  const sinceOf = event => event.orphans.find(([shard]) => shard === 'sh1')?.[4];
+  const migrated = sinceOf(await awaitEvent('totals', event => event.ns === 'shop.orders' && sinceOf(event)));
+  await until(() => Date.now() > (migrated + 1) * 1000, 'the next second');
+  assert.ok((await act({ do: 'revive', member: 'sh1' })).ok);
+  await until(async () => {
+    await act({ do: 'choose', ns: 'shop.orders' });
+    return events.some(event => event.type === 'totals' && event.ns === 'shop.orders' && sinceOf(event) > migrated);
+  }, 'a later start of the countdown');
+});
