@@ -29,8 +29,10 @@ static const char *time_of(struct arena *a, const bson_t *doc, const char *field
 }
 
 static const char *length_of(struct arena *a, const bson_t *doc) {
-  return arena_printf(a, "%s%s", doc_bool(doc, "ended", true) ? "" : "at least ",
-                      duration_text(a, doc_i64(doc, "ms", 0)));
+  long long ms = doc_i64(doc, "ms", 0);
+  const char *length =
+      ms < 120000 ? duration_text(a, ms) : arena_printf(a, "%lld min %lld s", ms / 60000, ms / 1000 % 60);
+  return arena_printf(a, "%s%s", doc_bool(doc, "ended", true) ? "" : "at least ", length);
 }
 
 static const char *summary_text(struct arena *a, const bson_t *report) {
@@ -156,7 +158,7 @@ static void add_band(const struct page *p, const struct run_record *r, const bso
 
 static void add_timeline(const struct page *p, const struct run_record *r, const bson_t *report) {
   struct map *tops = map_in_arena(p->a);
-  int bottom = 0, n = 0;
+  int bottom = 0, n = 0, *free_from = arena_zalloc(p->a, (r->lanes.n + 1) * sizeof *free_from);
   const char *lane;
   buf_printf(p->out, "<svg role=\"img\" aria-label=\"The timeline of the incidents\" viewBox=\"0 0 %d %d\">\n", WIDTH,
              (int)r->lanes.n * LANE + 32);
@@ -180,7 +182,13 @@ static void add_timeline(const struct page *p, const struct run_record *r, const
     bool has_room = x_of(r, doc_i64(*x, "start", 0) + doc_i64(*x, "ms", 0)) - left > 7 * (int)strlen(kind) + 16;
     buf_printf(p->out, "<a href=\"#incident-%d\">", ++n);
     add_band(p, r, *x, top + 1, LANE - 2, doc_str(*x, "fault", ""));
-    buf_printf(p->out, "<text x=\"%d\" y=\"%d\">%d %s</text></a>\n", left + 3, top + 15, n, has_room ? kind : "");
+    // A number that would cover the previous one of its lane is left out. Its band is still a link.
+    const char *label = has_room ? arena_printf(p->a, "%d %s", n, kind) : arena_printf(p->a, "%d", n);
+    if (left >= free_from[top / LANE]) {
+      buf_printf(p->out, "<text x=\"%d\" y=\"%d\">%s</text>", left + 3, top + 15, label);
+      free_from[top / LANE] = left + (has_room ? 7 : 9) * (int)strlen(label) + 8;
+    }
+    buf_printf(p->out, "</a>\n");
   }
   add_dots(p, r, tops, false);
   add_dots(p, r, tops, true);

@@ -214,6 +214,14 @@ static void test_names_stay_text(void **) {
   assert_int_equal(occurrences(markdown, "|"), 3 * 7);
 }
 
+static void test_the_numbers_of_close_incidents_do_not_cover_each_other(void **) {
+  begin();
+  for (int i = 0; i < 3; i++) fault(CLAIM_KILLED, "sh1-1", 110000 + 3000 * i * i * i, 111000 + 3000 * i * i * i);
+  record->observed_ms = 700000;
+  run_record_finish(record, 700000);
+  assert_parts(formatted(incidents_build(record), FORMAT_HTML), "took 10 min 0 s|>1</text>|>3</text>|!>2</text>");
+}
+
 // Each request has a story of its own and a long text, which is the most expensive case.
 static void test_a_long_run_stays_small(void **) {
   enum { FAULTS = 100, REQUESTS = 100000, RUN_MS = 30 * 60000, PERIOD_MS = RUN_MS / FAULTS };
@@ -270,6 +278,7 @@ int main(void) {
       cmocka_unit_test(test_a_time_without_evidence_is_a_gap),
       cmocka_unit_test(test_a_gap_begins_when_the_router_falls_silent),
       cmocka_unit_test(test_names_stay_text),
+      cmocka_unit_test(test_the_numbers_of_close_incidents_do_not_cover_each_other),
       cmocka_unit_test(test_a_long_run_stays_small),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
