@@ -206,6 +206,7 @@ export const steps = {
     await press('Stop writer');
   },
   'a demonstration announces its collection': async () => {
+    await press('Find by key');
     await press(`Return to ${ownNs}`);
     await says('#facts', 'shard key {k: 1}');
     await snap('zones');
