@@ -3,6 +3,7 @@
 #include "deploy/cli/ready.h"
 
 #include <signal.h>
+#include <string.h>
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
@@ -41,12 +42,15 @@ static const char *obstacle(const bson_t *hello) {
 
 static bool check_daemon(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
                          struct error *err) {
-  bson_t *body = doc_of_int32(op->arena, "hello", 1);
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *hello;
   struct error cause;
   const char *reason = remote_call(op, remotes, host, &command, &hello, &cause) ? obstacle(hello) : cause.message;
   if (!reason) return uri_check_hello(uri, host, hello, err);
+  if (strstr(reason, "takes TLS only"))
+    reason = arena_printf(op->arena, "it requires TLS, so pass --uri 'mongodb://%s/?tls=true&tlsCAFile=FILE'", host);
   return error_set(err, ERR_OperationFailed, "%s is not ready: %s.", host, reason);
 }
 

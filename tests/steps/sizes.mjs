@@ -80,17 +80,17 @@ const cases = {
     await load(c, MANY, _id => ({ _id }));
     await c.insertOne({ text: 'x'.repeat(7 * MANY) });
   },
-  async 'a large batch'({ c, ns, admin }) {
+  async 'a large batch'({ c, db, ns, admin }) {
     await admin({ shardCollection: ns, key: { _id: 'hashed' } });
     const documents = range(Math.min(MANY / 2, 100000), small);
     await c.insertMany(documents, { ordered: false });
-    await c.insertMany(documents, { ordered: false }).catch(error => error.code === 11000 || Promise.reject(error));
+    await db.command({ insert: 'c', documents, ordered: false }); // insertMany() would spend minutes on so many errors
     await c.find({ _id: { $in: documents.map(doc => doc._id) } }).toArray();
     await c.bulkWrite(documents.map(({ _id }) => ({ deleteOne: { filter: { _id } } })), { ordered: false });
   },
   async 'many chunks'({ c, db, ns, admin }) {
     await admin({ shardCollection: ns, key: { k: 'hashed' } });
-    await c.insertOne({ k: 1 });
+    await load(c, 100000, small); // each chunk needs about ten documents
     await admin({ reshardCollection: ns, key: { _id: 'hashed' }, numInitialChunks: 8192 });
     await c.find().toArray();
     await admin({ balancerCollectionStatus: ns });
@@ -124,7 +124,9 @@ const cases = {
 const folder = newFolder('sizes'), file = process.env.SHARDLET_STEPS ??= `${folder}/steps.jsonl`;
 fs.writeFileSync(file, '');
 const recorded = () => fs.readFileSync(file, 'utf8').split('\n').filter(Boolean).map(line => JSON.parse(line));
-const cluster = await launchCluster({ data: `${folder}/data` }), client = new MongoClient(cluster.uri), admin = command => client.db('admin').command(command);
+// A busy machine needs more than the default minute for the large transactions.
+const cluster = await launchCluster({ data: `${folder}/data`, setParameter: { transactionLifetimeLimitSeconds: 3600 } });
+const client = new MongoClient(cluster.uri), admin = command => client.db('admin').command(command);
 let failed = false;
 try {
   await admin({ balancerStop: 1 });
