@@ -35,7 +35,7 @@ static const bson_t **no_cursor(void *daemon, int64_t id, struct arena **memory)
 static void judge(struct arena *a, const bson_t *body) {
   struct operation op = {.arena = a};
   struct message m = {.opcode = OP_MSG};
-  struct command command = {.name = command_name(body)};
+  struct command command = {.name = doc_first_key(body)};
   struct request r = {.op = &op, .command = &command, .user = &(struct user_name){"u", "a"}};
   struct user user = {.id = "a.u", .doc = arena_bson(a), .privileges = privileges_new(a)};
   struct auth_hooks hooks = {.cursor_claim = no_cursor, .fault_controls_process = fault_controls_process};
