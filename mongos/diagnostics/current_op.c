@@ -1,11 +1,11 @@
 // currentOp, killOp and $currentOp: what the shards do, under the numbers "shard:opid", and with localOps this router.
-#include "common/bson/doc_array.h"
 #include "common/service/profiling/current_op.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/shard_call.h"

@@ -1,5 +1,4 @@
 // The count and distinct commands.
-#include "common/bson/doc_array.h"
 #include "common/node/crud/crud.h"
 
 #include <string.h>
@@ -7,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
 #include "common/node/internal.h"

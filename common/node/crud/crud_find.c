@@ -1,10 +1,10 @@
 // The find command.
-#include "common/base/string_list.h"
 #include "common/node/crud/crud.h"
 
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
 #include "common/net/loop/work.h"

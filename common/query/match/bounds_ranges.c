@@ -1,11 +1,11 @@
 // Bounds as ranges of encoded keys for a scan, and as text for explain.
-#include "common/bson/doc_array.h"
 #include "common/query/match/bounds.h"
 
 #include <math.h>
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/bson/doc_array.h"
 #include "common/query/match/intervals.h"
 
 // The interval of a field that comes i-th in scan order.

@@ -1,9 +1,9 @@
 // What a filter says, for those who plan by it: the equalities it demands, and its normal form for explain.
-#include "common/bson/doc_array.h"
 #include "common/query/match/match_internal.h"
 
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "common/query/match/implied.h"
 #include "common/query/type_names.h"
