@@ -171,3 +171,11 @@ bool process_advise(const struct roster *r, const char *name, const bson_t *requ
                                   : "With a time, such as --for 10s, shardlet injects this fault itself.";
   return error_set(err, err->code, "%s\n%s", arena_strdup(r->arena, err->message), remark);
 }
+
+const char *process_repair_command(struct arena *a, const char *name, const char *state) {
+  static const char *const repairs[][2] = {
+      {"killed", "revive"}, {"ended", "revive"}, {"paused", "continue"}, {"cut off", "join"}};
+  for (size_t i = 0; user_is_plain_word(name) && i < sizeof repairs / sizeof *repairs; i++)
+    if (!strcmp(state, repairs[i][0])) return user_command(a, arena_printf(a, "%s %s", repairs[i][1], name));
+  return NULL;
+}

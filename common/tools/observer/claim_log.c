@@ -294,6 +294,17 @@ static uint64_t history_version(const struct evidence *e, const char *set) {
   return version;
 }
 
+// Returns true if a record that the claim can rest on has been dropped, so that a new derivation would know less. An election
+// rests on all members' records since the former primary's term.
+static bool has_lost_records(const struct evidence *e, const struct claim *c) {
+  int64_t first_term = doc_i64(c->values, "formerTerm", doc_i64(c->values, "term", INT64_MAX));
+  for (size_t i = 0; i < e->n; i++) {
+    const struct records *r = e->daemons[i]->set == c->witness->set ? map_gets(e->records, e->daemons[i]->id) : NULL;
+    if (r && (r->dropped_term >= first_term || r->dropped_ms >= (double)c->when.latest_ms)) return true;
+  }
+  return false;
+}
+
 static void follow_history(struct claim_log *l, const char *set) {
   struct generation *before = map_gets(l->histories, set);
   uint64_t version = history_version(l->evidence, set);
@@ -304,9 +315,7 @@ static void follow_history(struct claim_log *l, const char *set) {
   for (size_t i = 0; i < derived.n; i++) {
     struct claim *c = derived.items[i];
     const struct claim *known = before ? map_gets(before->by_key, c->key) : NULL;
-    // A claim loses values when the oldest records are dropped. An absence only changes its source.
-    bool is_poorer = known && c->kind != CLAIM_ABSENT && c->values->len < known->values->len;
-    if (is_poorer || (known && bson_equal(known->values, c->values))) {
+    if (known && (bson_equal(known->values, c->values) || has_lost_records(l->evidence, known))) {
       generation_add(&g, claim_copy(g.arena, known));
       continue;
     }

@@ -6,8 +6,8 @@
 
 #include "common/service/faults/holds.h"
 #include "common/tools/control/list_text.h"
+#include "common/tools/control/process_advice.h"
 #include "common/tools/control/requests.h"
-#include "common/tools/control/user_commands.h"
 #include "common/tools/observer/fault_fields.h"
 
 enum {
@@ -81,6 +81,7 @@ static void add_state(struct derivation *x, const struct daemon_state *d) {
     PUT(c, "state", d->state);
     if (is_recorded) {
       c->when = d->row->since;
+      PUT(c, "_resumed", d->row->resumed);
       c->variant = arena_printf(x->a, "%lld", (long long)d->row->since.latest_ms);
     }
     if (!is_probe_failure(d->state)) return;
@@ -306,8 +307,6 @@ static const char *obstacles_text(struct arena *a, const struct daemon_list *mem
 }
 
 static void put_remedy(const struct derivation *x, struct claim *c, const struct set_health *h) {
-  static const char *const repairs[][2] = {
-      {"killed", "revive"}, {"ended", "revive"}, {"paused", "continue"}, {"cut off", "join"}};
   struct bson_array commands = {.bson = arena_bson(x->a)};
   if (h->condition == SET_DISK_FULL) PUT(c, "_repair", "disk");
   if (h->condition == SET_PARTITIONED && !h->missing.n && !h->ineligible.n && !h->abstaining.n)
@@ -315,11 +314,8 @@ static void put_remedy(const struct derivation *x, struct claim *c, const struct
   if (h->mismatch || h->emptied.n || (h->can_elect && h->condition != SET_NO_WRITE_MAJORITY)) return;
   PUT(c, "_absent", &h->missing);
   for (size_t i = 0; i < h->missing.n; i++) {
-    for (size_t k = 0; k < sizeof repairs / sizeof *repairs; k++) {
-      const struct roster_daemon *d = h->missing.items[i];
-      if (daemon_is(d, repairs[k][0]) && user_is_plain_word(d->name))
-        bson_array_add_str(&commands, user_command(x->a, arena_printf(x->a, "%s %s", repairs[k][1], d->name)));
-    }
+    const char *command = process_repair_command(x->a, h->missing.items[i]->name, h->missing.items[i]->state);
+    if (command) bson_array_add_str(&commands, command);
   }
   if (commands.n) PUT(c, "commands", commands.bson);
 }
@@ -353,6 +349,8 @@ static struct claim *add_outage(struct derivation *x, const char *set, const str
   bool may_pass =
       h->primary ? !is(form, "blocked") && (int)h->low_disk.n < h->members : h->minority_primary || h->can_elect;
   if (may_pass) c->patience_ms = ELECTION_PATIENCE_MS;
+  if (h->condition == SET_NO_MAJORITY && !may_pass) // Its sentence counts and names these members.
+    c->variant = arena_printf(x->a, "%s %s", c->variant, names_text(x->a, &h->missing));
   if (h->members == 1 && h->condition == SET_NO_MAJORITY) c->patience_ms = INT32_MAX; // Its member's line says it all.
   return c;
 }
@@ -429,7 +427,9 @@ static void add_client_waits(struct derivation *x, const struct roster *r, const
   if (frozen.n) (void)add_waiting(x, CLAIM_FROZEN, set, "frozen", &frozen);
   if (h->point.age_seconds) add_old_reads(x, set, &h->point);
   if (is(set, CONFIG_SET) || (!x->e->realistic && !h->point.is_on) || h->condition != SET_WRITABLE) return;
-  if (h->majority_awaits.n) (void)add_waiting(x, CLAIM_MAJORITY_WAIT, set, "majority", &h->majority_awaits);
+  if (!h->majority_awaits.n) return;
+  struct claim *c = add_waiting(x, CLAIM_MAJORITY_WAIT, set, "majority", &h->majority_awaits);
+  PUT(c, "_missing", &h->missing);
 }
 
 static void add_set(struct derivation *x, const char *set) {

@@ -69,6 +69,14 @@ static const char *peer_name(const struct search *s, const struct record *r) {
   return host ? evidence_name(s->e, host, host) : NULL;
 }
 
+// Returns true if the member, according to its records before `last`, had just resumed when it read a message at `read_ms`.
+// That message can be much older.
+static bool read_backlog(const struct record *first, const struct record *last, double read_ms) {
+  for (const struct record *r = last; (r = before(first, r)) && r->time_ms >= read_ms - BACKLOG_MS;)
+    if (is(r, "stood_still") && r->time_ms - doc_double(r->fields, "ms", 0) < read_ms) return true;
+  return false;
+}
+
 // --- single records ---
 
 // Returns CLAIM_KINDS if the record needs no sentence. `next` is the following record, or NULL.
@@ -144,8 +152,10 @@ static void add_steps(struct search *s, const struct daemon_state *d, const char
         add_step(s, kind, d, r, arena_printf(s->a, "%s %lld", r->run, (long long)doc_i64(r->fields, "n", 0)));
     c->peer = map_gets(s->e->by_id, doc_str(r->fields, "peer", ""));
     PUT(c, "peer", peer_name(s, r));
+    bool is_vague = read_backlog(all->items, r, r->time_ms - doc_double(r->fields, "silenceMs", 0));
     bson_copy_to_excluding_noinit(r->fields, c->values, "set", "peer", "kind", "n", "mono", "time", "role", "last",
-                                  "lastTerm", "commit", "applied", "majority", "pending", NULL);
+                                  "lastTerm", "commit", "applied", "majority", "pending", is_vague ? "silenceMs" : NULL,
+                                  NULL);
     if (kind == CLAIM_DISCARDED) PUT(c, "_one", (bool)(doc_i64(r->fields, "from", 0) == doc_i64(r->fields, "to", 0)));
     if (kind == CLAIM_VOTES) put_voters(s, c, all->items, r);
   }
@@ -175,9 +185,7 @@ static bool bounds_outage(const struct search *s, const struct election_records 
   const char *former = doc_str(x->start->fields, "peer", "");
   const struct record *won = find(s, former, "won", former_term), *left = find(s, former, "stepped_down", former_term);
   if ((left && left->time_ms < x->began_ms) || (won && !find(s, former, "writable", former_term))) return false;
-  for (const struct record *r = x->won; (r = before(x->first, r)) && r->time_ms >= x->began_ms - BACKLOG_MS;)
-    if (is(r, "stood_still") && r->time_ms - doc_double(r->fields, "ms", 0) < x->began_ms) return false;
-  return true;
+  return !read_backlog(x->first, x->won, x->began_ms);
 }
 
 // Returns the next claim of a kind from position *i on whose record lies within the election, or NULL.
@@ -223,8 +231,10 @@ static const char *put_notice(struct search *s, const struct election_records *x
     text = claim_text(s->a, first);
   }
   for (enum claim_kind kind = CLAIM_STOOD_STILL; kind <= CLAIM_WITHHELD; kind++) {
+    struct election_records period = *x;
     size_t i = 0;
-    while ((step = next_step(s, x, kind, &i)) && step->witness != x->winner) continue;
+    if (kind == CLAIM_STOOD_STILL) period.began_ms -= BACKLOG_MS;
+    while ((step = next_step(s, &period, kind, &i)) && step->witness != x->winner) continue;
     if (step) text = join_sentences(s->a, text, claim_text(s->a, step));
   }
   return text;
@@ -311,6 +321,7 @@ static void add_absence(struct search *s, const struct election_records *x, cons
   if (may_have_returned(all, r, d, x->began_ms)) return;
   struct claim *c = add_step(s, CLAIM_ABSENT, d, r, arena_printf(s->a, "%lld", (long long)x->term));
   BCON_APPEND(c->values, "term", BCON_INT64(x->term), "state", BCON_UTF8(doc_str(r->fields, "state", r->kind)));
+  PUT(c, "_resumed", doc_bool(r->fields, "resumed", false));
   PUT(c, "_observer", s->e->observer ? s->e->observer->name : NULL);
 }
 

@@ -74,6 +74,8 @@ static void store_record(struct evidence *e, const char *id, const char *run, co
   r->items[at] = new;
   r->added++;
   if (r->n <= RING_RECORDS) return;
+  r->dropped_ms = BSON_MAX(r->dropped_ms, r->items[0].time_ms);
+  r->dropped_term = doc_i64(r->items[0].fields, "term", r->dropped_term);
   bson_destroy(r->items[0].fields);
   memmove(r->items, r->items + 1, --r->n * sizeof *r->items);
 }
@@ -152,9 +154,9 @@ static struct daemon_state *find_or_add(struct evidence *e, const char *id) {
   return e->daemons[e->n++] = d;
 }
 
-static void note_silence(struct evidence *e, const struct daemon_state *d, const char *state, int64_t at_ms) {
+static void note_state(struct evidence *e, const char *id, const char *kind, const char *state, int64_t at_ms) {
   bson_t *record = BCON_NEW("state", BCON_UTF8(state), "time", BCON_INT64(at_ms));
-  store_record(e, d->id, "", "probe", record);
+  store_record(e, id, "", kind, record);
   bson_destroy(record);
 }
 
@@ -167,7 +169,9 @@ static void add_sample(struct evidence *e, struct daemon_state *d, const bson_t 
   bool is_new_process = d->run && run != d->run;
   if (sent_ms < d->sent_ms - CLOCK_STEP_MS) forget_times(e);
   d->failed_ms = fails ? doc_i64(sample, "failed", received_ms) : 0;
-  if (fails != failed || (!d->probed && fails)) note_silence(e, d, role, fails ? d->failed_ms : received_ms);
+  bool has_returned = failed && (!fails || doc_i64(sample, "answered", 0) > d->received_ms);
+  if (has_returned) note_state(e, d->id, "probe", "unknown", d->received_ms);
+  if (fails && (!failed || has_returned)) note_state(e, d->id, "probe", role, d->failed_ms);
   if (d->probed && (role != d->probed || peers_see != d->peers_see || is_new_process))
     note_change(e, d, fails && !failed ? d->failed_ms : received_ms);
   if (!d->sent_ms || is_new_process || (is_failure(d->probed) && !d->peers_see))
@@ -266,7 +270,10 @@ static void update_row(struct evidence *e, const bson_t *doc, const char *const 
   int64_t pid = doc_i64(doc, f[4], 0);
   int64_t changed_ms = row->state ? when.latest_ms : when.earliest_ms;
   if (state != row->state || pid != row->pid) {
-    row->since = when;
+    if (row->state && !when.earliest_ms) // The record of this change is missing.
+      note_state(e, doc_str(doc, f[0], ""), "process", "unknown", BSON_MAX(e->launcher_ms, row->since.latest_ms));
+    row->resumed = doc_bool(doc, "resumed", false);
+    row->since = (struct span){row->resumed && strcmp(state, "running") != 0 ? 0 : when.earliest_ms, when.latest_ms};
     row->changed_ms = changed_ms;
   }
   if (pid && pid != row->pid) row->started_ms = changed_ms;
@@ -303,12 +310,12 @@ static void add_launcher(struct evidence *e, const bson_t *event) {
   static const char *const fields[] = {"0", "1", "2", "3", "4", "5", "6"};
   int64_t sent_ms = doc_i64(event, "sent", doc_i64(event, "at", 0));
   size_t n = 0;
-  e->launcher_ms = sent_ms;
   e->launcher_run = keep(e, doc_str(event, "run", NULL));
   e->launcher_after = doc_i64(event, "after", 0);
   e->latest_ms = doc_i64(event, "received", sent_ms);
   for (const bson_t **row = array_docs(a, event, "daemons", &n); *row; row++)
     update_row(e, *row, fields, (struct span){0, e->latest_ms});
+  e->launcher_ms = sent_ms;
   if (!n) map_each(e->launcher_rows, forget_row, e->launcher_rows);
   conclude_all(e);
   e->lacks_launcher = false;

@@ -28,6 +28,7 @@ struct launcher_row {
   const char *state; // "running", "paused", "cut off", "stopping", "killed", "ended" or "not started"
   int64_t pid;       // 0 if it is not running
   bool died;         // nobody had requested its exit
+  bool resumed;      // the state has followed a pause, which can have hidden its beginning
   bson_t *cut_from, *timers;
   struct span since; // of the state and the pid
   // The latest times of the last change of both, of the start of the process, and of the last change of its cuts. Each is 0 if
@@ -35,7 +36,8 @@ struct launcher_row {
   int64_t changed_ms, started_ms, cut_ms;
 };
 
-// One record of a member, a router or the launcher, or the first of a series of failed or successful probes.
+// One record of a member, a router or the launcher, or the first of a series of failed probes. The state "unknown" marks the
+// last time at which the preceding state is known to have held.
 struct record {
   bson_t *fields;
   const char *kind; // as in README.md, or "process" or "probe" with the field `state`
@@ -48,6 +50,9 @@ struct records {
   struct record *items;
   size_t n, capacity;
   uint64_t added; // counts all records so far
+  // The time and the term of the newest records that were dropped to make room, or 0.
+  double dropped_ms;
+  int64_t dropped_term;
 };
 
 // All strings live as long as the evidence, and the documents until the next observation.

@@ -50,11 +50,12 @@ void process_records_update(struct fleet *f) {
     bson_t *row = describe(a, m);
     if (!m->recorded) m->recorded = arena_bson(f->arena);
     if (bson_equal(row, m->recorded)) continue;
-    bool keeps_state = !strcmp(doc_str(row, "state", ""), doc_str(m->recorded, "state", "")) &&
-                       m->pid == doc_i64(m->recorded, "pid", 0);
+    const char *before = m->pid == doc_i64(m->recorded, "pid", 0) ? doc_str(m->recorded, "state", "") : "";
+    bool keeps_state = !strcmp(before, doc_str(row, "state", "")), was_paused = !strcmp(before, "paused");
     bson_reinit(m->recorded);
     (void)bson_concat(m->recorded, row);
     if (keeps_state) BSON_APPEND_BOOL(row, "sameState", true);
+    if (was_paused && !keeps_state) BSON_APPEND_BOOL(row, "resumed", true);
     if (m->how != -1 || m->pid)
       record_ring_add(&ring, m->expected_us && !keeps_state ? m->expected_us : clock_mono_us(), 0, row);
     if (!keeps_state) m->expected_us = 0;

@@ -53,7 +53,8 @@ export function withLauncher(observations, truth) {
     (what !== 'changed' || 'isolated' in details || 'cutFrom' in details) && what !== 'link' && at > observations[0].at && at < observations.at(-1).at);
   const records = changes.flatMap(({ at }) => hosts.flatMap(host => {
     const row = rowAt(host, at), before = rowAt(host, at - 0.0005), sameState = row.state === before.state && row.pid === before.pid;
-    return isDeepStrictEqual(row, before) ? [] : observed(nextPoll(at), 'process', { ...row, sameState, run: 'launcher', time: Math.floor(at), fetched: nextPoll(at) });
+    const resumed = before.state === 'paused' && !sameState && row.pid === before.pid;
+    return isDeepStrictEqual(row, before) ? [] : observed(nextPoll(at), 'process', { ...row, sameState, resumed, run: 'launcher', time: Math.floor(at), fetched: nextPoll(at) });
   }));
   const polls = new Set([...changes, ...observations.filter(fact => fact.what === 'awaited')].map(({ at }) => nextPoll(at)));
   const lists = [...polls].map(at => observed(at, 'launcher', { daemons: hosts.map(host => Object.values(rowAt(host, at))) }));

@@ -1,5 +1,6 @@
 // The lines of `shardlet watch` for scripted observations of one replica set. Each case belongs to a rule of
 // common/tools/observer/README.md.
+#include "common/bson/record_ring.h"
 #include "deploy/cli/watch/claim_lines.h"
 #include "tests/unit/deploy/cli/printed.h"
 
@@ -80,6 +81,9 @@ static void an_outage_needs_an_instant_at_which_all_samples_were_true(void **sta
   probe(2, DOWN);
   probe_all();
   expect_lines("m2 is unreachable\nno primary in rs that this command can reach|2 of 3|Bring back m1 and m2");
+  probe(0, DOWN);
+  probe_all();
+  expect_lines("m0 is unreachable\n3 of 3");
 }
 
 static void a_probe_from_before_a_start_does_not_end_the_kill(void **state) {
@@ -182,7 +186,7 @@ static void an_election_is_told_once_from_the_records_of_its_winner(void **state
 
 static void a_winner_that_stood_still_gives_no_duration(void **state) {
   member_records(1, RECORD(2, "stood_still", 1, 5501, ",'ms':4000") "," ELECTION);
-  expect_lines("m1 became the primary of rs in term 2.\nm1 stood still for 4.0 s\nvotes");
+  expect_lines("m1 became the primary of rs in term 2.\nm1 stood still for 4.0 s|!silent for\nvotes");
 }
 
 static const char *next_absence(void) {
@@ -199,6 +203,32 @@ static void a_late_record_of_the_launcher_explains_an_absence(void **state) {
   assert_string_equal(next_absence(), "m0 became unreachable.");
   launcher_records(0, "killed", 0);
   assert_string_equal(next_absence(), "m0 was killed.");
+}
+
+static void a_resumption_does_not_date_the_cut_that_the_pause_has_hidden(void **state) {
+  launcher_records(1, "paused", 1);
+  evidence_add(evidence, "process",
+               JSON("{'host':'m1','name':'m1','state':'cut off','pid':1,'resumed':true,'time':%lld}", ++now_ms));
+  expect_lines("m1 was paused\nm1 was resumed, but it is cut off");
+}
+
+static void a_kill_is_not_joined_to_an_election_after_an_unrecorded_return(void **state) {
+  launcher_records(2, "killed", 0);
+  evidence->launcher_ms = now_ms;
+  evidence_add(evidence, "launcher", JSON("{'daemons':[['m2','m2','running',[],2]],'sent':8000}"));
+  now_ms = 9000;
+  launcher_records(2, "paused", 2);
+  member_records(1, RECORD(1, "following", 1, 100, ",'peer':'m0'") "," ELECTION);
+  assert_string_equal(next_absence(), "");
+}
+
+static void an_election_keeps_its_values_when_its_records_are_dropped(void **state) {
+  member_records(1, RECORD(1, "following", 1, 100, ",'peer':'m0'") "," ELECTION);
+  (void)claim_log_take(printer.log, memory, INT64_MAX);
+  for (int n = 7; n < 7 + RING_RECORDS; n++) {
+    member_records(1, arena_printf(memory, "{'n':%d,'kind':'append_sent','term':2,'time':8000}", n));
+    assert_int_equal(claim_log_take(printer.log, memory, INT64_MAX).n, 0);
+  }
 }
 
 static void names_are_never_taken_for_templates(void **state) {
@@ -221,6 +251,9 @@ int main(void) {
       cmocka_unit_test_setup(an_election_is_told_once_from_the_records_of_its_winner, begin),
       cmocka_unit_test_setup(a_winner_that_stood_still_gives_no_duration, begin),
       cmocka_unit_test_setup(a_late_record_of_the_launcher_explains_an_absence, begin),
+      cmocka_unit_test_setup(a_resumption_does_not_date_the_cut_that_the_pause_has_hidden, begin),
+      cmocka_unit_test_setup(a_kill_is_not_joined_to_an_election_after_an_unrecorded_return, begin),
+      cmocka_unit_test_setup(an_election_keeps_its_values_when_its_records_are_dropped, begin),
       cmocka_unit_test_setup(names_are_never_taken_for_templates, begin),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
