@@ -55,7 +55,7 @@ export interface LauncherStatus {
   liveViewPort?: number;
   /** The sentences that `status` prints below its table. */
   notes?: string[];
-  /** The shell commands that bring back the members which a set needs. */
+  /** The shell commands that repair cut links, and bring back the daemons which the cluster needs. */
   commands?: string[];
   problems?: Problem[];
 }
@@ -82,7 +82,7 @@ export interface ObservedStatus {
   reachesNobody?: boolean;
   /** The sentences that `status` prints below its table. */
   notes?: string[];
-  /** The shell commands that bring back the members which a set needs. */
+  /** The shell commands that repair cut links, and bring back the daemons which the cluster needs. */
   commands?: string[];
   problems?: Problem[];
 }
@@ -842,6 +842,8 @@ export interface RequestSource {
   /** Why it was not reached: it did not answer, or it refused the command. */
   reason?: 'silent' | 'refused';
   text?: string;
+  /** A warning that a client cut can keep requests from the records of a daemon that was reached. */
+  note?: string;
 }
 
 /** One command that failed, was slow, was retried, is still waiting, or has a comment that starts with "shardlet". */
@@ -895,6 +897,10 @@ export interface TroubledRequest {
   affected?: number;
   /** True if the client has asked for no reply, as with `w: 0`. */
   unacknowledged?: boolean;
+  /** The `w` of its write concern, if that is a number above 1. */
+  w?: number;
+  /** True if `allowPartialResults` has let the reply omit the documents of a shard. */
+  partial?: boolean;
   /** True for a retry that a member had already applied. */
   repeated?: boolean;
   /** The number of calls to other daemons. */
@@ -913,6 +919,8 @@ export interface TroubledRequest {
   longestMs?: number;
   /** A later record of the same daemon with this number replaces this record, and includes it in `omitted`. */
   burst?: number;
+  /** Its main trouble without any times, under which the page lists it. */
+  heading: string;
   text: string;
 }
 

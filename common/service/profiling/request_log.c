@@ -132,12 +132,15 @@ static uint64_t hash_waits(const struct account *a) {
 
 static void append_outcome(const struct account *a, bson_t *to) {
   const char *gave_up = a->code == ERR_NoProgressMade ? "attempts" : a->trace->gave_up;
+  bson_t cursor;
   if (!a->reply) BSON_APPEND_BOOL(to, "running", true);
   if (a->client_left) BSON_APPEND_BOOL(to, "clientLeft", true);
   if (a->reply && !a->client_left) BSON_APPEND_INT32(to, "code", a->code);
   if (a->verdict != VERDICT_NONE) BSON_APPEND_UTF8(to, "applied", verdict_name(a->verdict));
   if (!a->reply && a->verdict == VERDICT_UNKNOWN && !a->request->autocommit_given && trace_is_unwritten(a->trace))
     BSON_APPEND_BOOL(to, "unwritten", true);
+  if (a->reply && doc_doc(a->reply, "cursor", &cursor) && doc_has(&cursor, "partialResultsReturned"))
+    BSON_APPEND_BOOL(to, "partial", true);
   if (a->trace->repeated) BSON_APPEND_BOOL(to, "repeated", true);
   if (awaits_data(a->request)) BSON_APPEND_BOOL(to, "awaits", true);
   if (a->code && gave_up) BSON_APPEND_UTF8(to, "gaveUp", gave_up);
@@ -161,6 +164,7 @@ static uint64_t begin_record(const struct account *a, bson_t *to) {
   if (a->trace->bulk.splits >= MIN_SPLITS) doc_append_num(to, "orderedRoundTrips", a->trace->bulk.round_trips);
   uint64_t hash = mix(family, (int64_t)hash_waits(a), doc_str(to, "ns", ""));
   hash = mix(hash, affected == 0, asks_for_record(r) ? doc_str(to, "comment", "") : "");
+  hash = mix(hash, doc_i64(to, "w", 0), "");
   static const char *const traits[] = {"transaction", "retryable", "multi", "unacknowledged", "orderedRoundTrips"};
   for (size_t i = 0; i < sizeof traits / sizeof *traits; i++) hash = mix(hash, doc_has(to, traits[i]), "");
   return family << 32 | (uint32_t)(hash ^ hash >> 32) | 1; // The ring treats the key 0 specially.

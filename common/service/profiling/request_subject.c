@@ -86,6 +86,15 @@ static void append_session(const struct request *r, bson_t *to) {
   BSON_APPEND_BOOL(to, r->autocommit_given ? "transaction" : "retryable", true);
 }
 
+static bool names_namespace(const char *command) {
+  static const char *const commands[] = {
+      "shardCollection",  "reshardCollection", "unshardCollection", "moveCollection", "refineCollectionShardKey",
+      "renameCollection", "moveChunk",         "moveRange",         "split",          "mergeChunks"};
+  for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+    if (!strcmp(command, commands[i])) return true;
+  return false;
+}
+
 void request_subject_append(const struct request *r, bson_t *to) {
   bson_t filter;
   char ns[NAME_BYTES + 1];
@@ -95,10 +104,13 @@ void request_subject_append(const struct request *r, bson_t *to) {
   if (coll && !(r->command->flags & CMD_ADMIN_ONLY) && !strstr(coll, "://")) {
     (void)snprintf(ns, sizeof ns, "%s.%s", r->db, coll);
     doc_append_text(to, "ns", ns, NAME_BYTES);
+  } else if (names_namespace(r->command->name)) {
+    doc_append_text(to, "ns", doc_str(r->body, r->command->name, ""), NAME_BYTES);
   }
   doc_append_text(to, "comment", doc_str(r->body, "comment", ""), COMMENT_BYTES);
   if (!append_statements(r, to) && find_filter(r->body, &filter)) append_shape(&filter, to);
   append_session(r, to);
-  if (r->message->flags & MSG_MORE_TO_COME || (r->has_write_concern && doc_i64(&r->write_concern, "w", 1) == 0))
-    BSON_APPEND_BOOL(to, "unacknowledged", true);
+  int64_t w = r->has_write_concern ? doc_i64(&r->write_concern, "w", 1) : 1;
+  if (r->message->flags & MSG_MORE_TO_COME || w == 0) BSON_APPEND_BOOL(to, "unacknowledged", true);
+  if (w > 1) doc_append_num(to, "w", w);
 }

@@ -7,6 +7,7 @@
 struct broadcast_result {
   struct daemon_list done; // the daemons that have accepted the command, unless they replied with `changed: false`
   const char *later;       // see repair_later()
+  const char *missed;      // a line, after a newline, about the daemons that a new fault has not reached, or ""
 };
 
 // Sends an idempotent command to the daemons in parallel. If it `repairs`, the paused daemons receive it later. Fails if

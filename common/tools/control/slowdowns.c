@@ -45,6 +45,7 @@ static bool slow_down(struct operation *op, const struct controller *c, bool lag
     controller_announce(c, lags ? "lag" : "delay", done.items[i], line);
     buf_printf(&lines, "%s%s", i ? "\n" : "", line);
   }
+  buf_printf(&lines, "%s", result.missed);
   daemon_list_append(a, &done, "names", reply);
   if (result.later) buf_printf(&lines, "%s%s", done.n ? "\n" : "", result.later);
   return BSON_APPEND_UTF8(reply, "text", buf_str(&lines));

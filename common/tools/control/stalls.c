@@ -41,6 +41,7 @@ bool request_stall(struct operation *op, const struct controller *c, const bson_
     controller_announce(c, "stalled", d, line);
     buf_printf(&lines, "%s%s", i ? "\n" : "", line);
   }
+  buf_printf(&lines, "%s", result.missed);
   daemon_list_append(a, &result.done, "names", reply);
   return BSON_APPEND_UTF8(reply, "text", buf_str(&lines));
 }

@@ -72,6 +72,11 @@ static const bson_t *source_row(struct arena *a, const struct source *s) {
   if (s->reply) {
     BCON_APPEND(row, "since", BCON_INT64(doc_i64(s->reply, "since", 0) + s->offset_ms), "evicted",
                 BCON_INT64(doc_i64(s->reply, "evicted", 0)));
+    if (doc_has(s->daemon->faults, "clientCuts"))
+      BSON_APPEND_UTF8(
+          row, "note",
+          arena_printf(a, "%s is cut from some or all clients. Requests that it has not read yet are not listed.",
+                       s->daemon->name));
     if (s->has_gap) BSON_APPEND_BOOL(row, "gap", true);
     if (doc_has(s->reply, "unlisted")) BSON_APPEND_INT64(row, "unlisted", doc_i64(s->reply, "unlisted", 0));
     return row;
@@ -172,7 +177,8 @@ static void add_texts(struct operation *op, const struct listing *l, bool on_rou
                                      later ? (long long)doc_i64(later, "code", -1) : -2);
     story = arena_printf(l->arena, "%016" PRIx64, fnv1a_64(FNV1A_64_BASIS, story, strlen(story)));
     const char *text = request_sentences(l->arena, r, later, on_router);
-    BCON_APPEND(r, "story", BCON_UTF8(story), "text", BCON_UTF8(text));
+    BCON_APPEND(r, "story", BCON_UTF8(story), "heading", BCON_UTF8(request_heading(l->arena, r)), "text",
+                BCON_UTF8(text));
   }
 }
 

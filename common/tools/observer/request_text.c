@@ -11,36 +11,38 @@
 enum { LONG_WAIT_MS = 100, MAX_NAMED_MEMBERS = 4 };
 
 // In these sentences, $b is the daemon that waited, $o what it waited for, $t the time and $d the step's detail. $h is
-// "has " while the wait lasts. A part in brackets is left out if one of its values is missing.
+// "has " while the wait lasts. A part in brackets is left out if one of its values is missing, as $t is in a heading.
 static const struct wording {
   const char *kind, *text;
 } waits[] = {
-    {"silence", "$o $hsent nothing for $t."},
-    {"stoodStill", "$b itself stood still for $t, like a paused or overloaded process."},
-    {"primary", "$b $hfound no primary in $o for $t."},
-    {"handover", "$b $hheld the request for $t during a change of primaries."}, // a member's own step `primary`
-    {"member", "$b $hfound no suitable member[ in $o] for $t."},
+    {"silence", "$o $hsent nothing[ for $t]."},
+    {"stoodStill", "$b itself stood still[ for $t], like a paused or overloaded process."},
+    {"primary", "$b $hfound no primary in $o[ for $t]."},
+    {"handover", "$b $hheld the request[ for $t] during a change of primaries."}, // a member's own step `primary`
+    {"member", "$b $hfound no suitable member[ in $o][ for $t]."},
     {"criticalSection",
-     "$b $hheld the request for $t in the critical section[ of $o], during a migration or a DDL command."},
-    {"prepared", "$b $hwaited $t for the outcome of a prepared transaction[ that $d coordinates]."},
-    {"hold", "$b $hheld the request for $t at a hold or a fail point[ ($d)]."},
-    {"stall", "$b $hheld the request for $t because of 'shardlet stall'."},
-    {"delay", "$b $hheld the request for $t because of an injected delay."},
-    {"cut", "$b $hheld the request or its reply for $t, because 'shardlet cut' had silenced the client's connection."},
-    {"ddl", "$b $hwaited $t for a DDL operation[ on $o]."},
-    {"diskSpace", "$b $hwaited $t for free disk space."},
-    {"fsyncLock", "$b $hwaited $t for fsyncUnlock."},
-    {"idleShard", "$b $hheld a change event for $t, because no later time had been reported[ by $o]."},
-    {"replication", "$b $hwaited $t for replication[ to satisfy the $d]."},
-    {"catchUp", "$b $hwaited $t for its data to become as recent as the read requires."},
-    {"lock", "$b $hwaited $t for a lock[ that $d holds]."},
-    {"session", "$b $hwaited $t for another command of the same session."},
-    {"work", "$b $hwaited $t for $d[ on $o]."},
-    {"refresh", "$b $hwaited $t for routing metadata[ of $o][ ($d)]."},
+     "$b $hheld the request[ for $t] in the critical section[ of $o], during a migration or a DDL command."},
+    {"prepared", "$b $hwaited[ $t] for the outcome of a prepared transaction[ that $d coordinates]."},
+    {"hold", "$b $hheld the request[ for $t] at a hold or a fail point[ ($d)]."},
+    {"stall", "$b $hheld the request[ for $t] because of 'shardlet stall'."},
+    {"delay", "$b $hheld the request[ for $t] because of an injected delay."},
+    {"cut",
+     "$b $hheld the request or its reply[ for $t], because 'shardlet cut' had silenced the client's connection."},
+    {"ddl", "$b $hwaited[ $t] for a DDL operation[ on $o]."},
+    {"diskSpace", "$b $hwaited[ $t] for free disk space."},
+    {"fsyncLock", "$b $hwaited[ $t] for fsyncUnlock."},
+    {"idleShard", "$b $hheld a change event[ for $t], because no later time had been reported[ by $o]."},
+    {"replication", "$b $hwaited[ $t] for replication[ to satisfy the $d]."},
+    {"catchUp", "$b $hwaited[ $t] for its data to become as recent as the read requires."},
+    {"lock", "$b $hwaited[ $t] for a lock[ that $d holds]."},
+    {"session", "$b $hwaited[ $t] for another command of the same session."},
+    {"work", "$b $hwaited[ $t] for $d[ on $o]."},
+    {"reply", "$b $hwaited for $o."}, // only in a heading
+    {"refresh", "$b $hwaited[ $t] for routing metadata[ of $o][ ($d)]."},
     {"secondaryRefresh",
-     "The secondary $b $hwaited $t for the routing metadata[ of $o], which it can get only from its "
+     "The secondary $b $hwaited[ $t] for the routing metadata[ of $o], which it can get only from its "
      "primary."},
-    {NULL, "$b $hwaited $t for a reason that the record does not name."},
+    {NULL, "$b $hwaited[ $t] for a reason that the record does not name."},
 };
 
 struct step {
@@ -78,6 +80,10 @@ static bool flag(const struct explanation *x, const char *field) {
   return doc_bool(x->request, field, false);
 }
 
+static bool has_mark(const bson_t *request) {
+  return !strncmp(doc_str(request, "comment", ""), "shardlet", strlen("shardlet"));
+}
+
 static const char *time_text(const struct explanation *x, double ms) {
   return ms < 1 ? arena_printf(x->arena, "%.1f ms", ms) : duration_text(x->arena, (int64_t)ms);
 }
@@ -105,6 +111,17 @@ static const char *fill(struct arena *a, const char *form, const char *keys, con
     }
   }
   return arena_strdup(a, buf_str(&text));
+}
+
+// `time` may be empty.
+static const char *wait_text(struct arena *a, const bson_t *wait, const char *by, const char *time, bool running) {
+  const char *kind = doc_str(wait, "for", ""), *on = doc_str(wait, "on", "");
+  const char *detail = doc_str(wait, "detail", is(kind, "work") ? "internal work" : "");
+  const struct wording *w = waits;
+  if (is(kind, "primary") && !*on) kind = "handover";
+  if (is(detail, REFRESH_FROM_PRIMARY)) kind = "secondaryRefresh";
+  while (w->kind && !is(w->kind, kind)) w++;
+  return fill(a, w->text, "botdh", (const char *[]){by, on, time, detail, running ? "has " : ""});
 }
 
 static bool is_own(const struct explanation *x, const struct step *s) {
@@ -169,15 +186,13 @@ static void explain_wait(struct explanation *x, struct step *s) {
 
   if (!is_long && !is_cause(x, s) && !(is_fault && (running || x->text.len == x->opening))) return;
   for (struct step *t = s; t < x->end; t++) t->explained |= shares_sentence(s, t);
-  const struct wording *w = waits;
-  const char *kind = is(s->kind, "primary") && !*s->on ? "handover" : s->kind;
-  if (is(doc_str(s->doc, "detail", ""), REFRESH_FROM_PRIMARY)) kind = "secondaryRefresh";
-  while (w->kind && !is(w->kind, kind)) w++;
   const char *by = x->on_router && is_own(x, s) && !is(s->kind, "stoodStill") ? "The router" : s->by;
   const char *time = arena_printf(x->arena, "%s%s", unfinished ? "at least " : "", time_text(x, ms));
-  const char *values[] = {by, s->on, time, doc_str(s->doc, "detail", ""), running ? "has " : ""};
-  SAY(x, "%s", fill(x->arena, w->text, "botdh", values));
+  SAY(x, "%s", wait_text(x->arena, s->doc, by, time, running));
+  if (is(s->kind, "replication") && doc_has(x->request, "w"))
+    SAY(x, "The write concern was w: %lld.", (long long)doc_i64(x->request, "w", 0));
   x->time_is_explained |= ms >= x->ms / 3;
+  x->answered = 0;
 }
 
 // --- calls ---
@@ -219,13 +234,15 @@ static void explain_failure(struct explanation *x, const struct step *call, int6
   bson_t stale;
   if (doc_doc(call->doc, "stale", &stale)) sent = doc_str(&stale, "sent", NULL);
   x->answered = lost ? 0 : call->error;
+  if (was_silent && doc_bool(call->doc, "unsent", false)) SAY(x, "That attempt was never sent.");
   if (lost && was_silent) return;
   if (lost && error_is_network(call->error) && doc_bool(call->doc, "unsent", false))
     SAY(x, "%s could not reach %s.", x->on_router ? "The router" : x->server, call->on);
   else if (lost && call->error == ERR_HostUnreachable && call->ms < LONG_WAIT_MS)
     SAY(x, "The connection to %s closed%s.", call->on, repeated);
   else if (lost && !x->time_is_explained)
-    SAY(x, "%s had not replied after %s.", call->on, time_text(x, call->ms));
+    SAY(x, "%s had not replied after %s.%s", call->on, time_text(x, call->ms),
+        call->error == ERR_HostUnreachable ? " Then the connection closed." : "");
   else if (lost && error_is_network(call->error))
     SAY(x, "The connection to %s closed.", call->on);
   else if (sent && strchr(sent, '|'))
@@ -260,7 +277,8 @@ static void explain_failed_call(struct explanation *x, struct step *call) {
   bool was_silent = false;
   for (struct step *s = x->steps; s < x->end && s->start <= call->start + call->ms; s++) {
     bool is_silence = is(s->kind, "silence") && is(s->on, call->on);
-    if (is_silence || is(s->by, call->on) || is(s->kind, "stoodStill")) explain_wait(x, s);
+    bool came_with_answer = !is_own(x, s) && !doc_bool(call->doc, "lost", false) && !was_called(x, s->by);
+    if (is_silence || came_with_answer || is(s->by, call->on) || is(s->kind, "stoodStill")) explain_wait(x, s);
     was_silent |= is_silence && s->explained && s->start >= call->start;
   }
   explain_failure(x, call, times, was_silent);
@@ -408,7 +426,7 @@ static void explain_result(struct explanation *x, int32_t code) {
     SAY(x, "The client got %s%s.", code == x->answered ? "that error" : doc_str(x->request, "error", ""),
         meaning_of(x, code));
   else if (!x->running)
-    SAY(x, "The request succeeded after %s.", time);
+    SAY(x, "The request succeeded after %s%s.", time, flag(x, "partial") ? ", but only with partial results" : "");
 }
 
 // Says what this one command did. Whether it is safe to repeat the application's call also depends on the commands
@@ -427,7 +445,8 @@ static const char *effect_text(const struct explanation *x, const char *applied,
   if (is(applied, "yes"))
     return flag(x, "repeated") ? "The write was applied once, because the member recognized it as a retry."
                                : "The write was applied.";
-  if (is(applied, "acknowledged")) return "The write succeeded, but its write concern required no majority.";
+  if (is(applied, "acknowledged"))
+    return "The write succeeded, but its write concern required no majority. With --rollbacks, a failover can undo it.";
   if (is(applied, "partly")) return "The write was applied at least in part.";
   if (is(applied, "no")) return flag(x, "retryable") ? "This attempt wrote nothing." : "This command wrote nothing.";
   if (is(applied, "unknown") && flag(x, "unwritten"))
@@ -478,7 +497,7 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
   for (const struct step *s = x.steps; s < x.end; s++) is_waiting |= is_running(&x, s);
   if (x.running) SAY(&x, "The request is still %s.", is_waiting ? "waiting" : "running");
   x.opening = x.text.len;
-  bool is_marked = !strncmp(doc_str(request, "comment", ""), "shardlet", strlen("shardlet"));
+  bool is_marked = has_mark(request);
   bool is_slow = x.ms >= LONG_WAIT_MS && !flag(&x, "awaits");
   bool is_ordered = (is_marked || is_slow) && doc_has(request, "orderedRoundTrips") && explain_order(&x);
   for (struct step *s = x.steps; s < x.end; s++) {
@@ -495,7 +514,32 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
   const char *effect = effect_text(&x, doc_str(request, "applied", ""), code);
   if (effect) SAY(&x, "%s", effect);
   if (later) explain_later(&x, later);
+  if (!later && flag(&x, "retryable") && error_is_retriable(code))
+    SAY(&x, "A driver can retry such a write, and a retry that succeeds quickly is not listed.");
   const char *text = arena_strdup(a, buf_str(&x.text));
   buf_free(&x.text);
   return text;
+}
+
+const char *request_heading(struct arena *a, const bson_t *r) {
+  bool running = doc_bool(r, "running", false), has_left = doc_bool(r, "clientLeft", false);
+  double ms = doc_double(r, "ms", 0);
+  const char *slowest = NULL;
+  bson_t wait;
+  if (doc_doc(r, "cause", &wait)) return wait_text(a, &wait, doc_str(&wait, "by", ""), "", running);
+  for (struct array_reader steps = array_at(r, "steps"); array_next_doc(&steps, &wait);) {
+    if (error_is_stale((int32_t)doc_i64(&wait, "error", 0)))
+      return arena_printf(a, "%s had a stale routing table.", doc_str(r, "server", ""));
+    if (doc_i64(&wait, "error", 0) && doc_i64(&wait, "error", 0) != doc_i64(r, "code", 0))
+      return arena_printf(a, "A call to %s failed.", doc_str(&wait, "on", "another daemon"));
+    if (is(doc_str(&wait, "for", ""), "reply") && !doc_has(&wait, "count") &&
+        doc_double(&wait, "ms", 0) > BSON_MAX(ms / 2, LONG_WAIT_MS))
+      slowest = doc_str(&wait, "on", NULL);
+  }
+  if (doc_i64(r, "code", 0)) return "Failed without one main wait";
+  if (doc_bool(r, "repeated", false)) return "A retry of a write that was already applied";
+  if (running) return "Still running";
+  if (has_mark(r) && !has_left) return "Requested by a comment";
+  if (slowest && !doc_bool(r, "awaits", false)) return arena_printf(a, "%s was slow to reply.", slowest);
+  return has_left ? "The client left" : ms < LONG_WAIT_MS ? "A short wait or a retry" : "Slow, without one main wait";
 }

@@ -160,12 +160,14 @@ const char *feed_address(const struct feed *f, const struct daemon_state *router
 }
 
 bool feed_connect(struct operation *op, struct feed *f, struct error *err) {
+  const char *failures = "";
   for (size_t i = 0; i < f->uri.n_hosts; i++) {
     if (f->host && !strcmp(f->uri.hosts[i], f->host)) continue;
     if (try_router(op, f, f->uri.hosts[i], NULL, err)) return true;
     if (!f->host && (err->code == ERR_AuthenticationFailed || err->code == ERR_Unauthorized)) return false;
+    failures = arena_printf(op->arena, "%s%s%s", failures, *failures ? "\n" : "", err->message);
   }
-  if (!f->host) return false;
+  if (!f->host) return error_set(err, err->code, "%s", failures);
   for (size_t i = 0; i < f->evidence->n; i++) {
     const struct daemon_state *d = f->evidence->daemons[i];
     if (d->is_router && strcmp(d->id, f->router) != 0 && try_router(op, f, feed_address(f, d), d->id, err)) return true;

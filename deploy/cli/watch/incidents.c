@@ -4,6 +4,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
+#include "common/tools/observer/incident_text.h"
 #include "deploy/cli/chunks/report.h"
 #include "deploy/cli/text.h"
 
@@ -21,30 +22,6 @@ static bool is_new(struct incidents *x, const char *identity, int64_t time_ms) {
 }
 
 // --- stale versions ---
-
-static const char *version_text(struct arena *a, const char *error, const char *version) {
-  if (!version || !strcmp(version, "IGNORED")) return "";
-  if (!strcmp(version, "UNSHARDED")) return " as for an unsharded collection";
-  return arena_printf(a, " with %sversion %s", !strcmp(error, "StaleDbVersion") ? "database " : "", version);
-}
-
-static const char *outcome_text(struct arena *a, const bson_t *details) {
-  const char *failure = doc_str(details, "failure", NULL), *text = "";
-  bson_t shards;
-  if (doc_bool(details, "waiting", false)) return " The router has not been able to retry yet.";
-  if (doc_doc(details, "retriedOn", &shards) && !bson_empty(&shards))
-    text = arena_printf(a, " The router refreshed and retried on %s.", list_text(a, &shards));
-  if (failure) return arena_printf(a, "%s The command failed with %s.", text, failure);
-  return doc_has(details, "outcomeOf") ? arena_printf(a, "%s The router has replied to the client.", text) : text;
-}
-
-static const char *reply_text(struct arena *a, const bson_t *details) {
-  const char *error = doc_str(details, "error", ""), *wanted = doc_str(details, "wanted", NULL);
-  if (!wanted) return arena_printf(a, "replied %s (%s)", error, doc_str(details, "reason", ""));
-  if (!strcmp(wanted, "0|0")) wanted = "no chunk (0|0)";
-  if (!strcmp(wanted, "UNSHARDED")) wanted = "no such sharded collection";
-  return arena_printf(a, "has %s and replied %s", wanted, error);
-}
 
 void incidents_flush(struct incidents *x) {
   for (struct held_line *l = x->held; l < x->held + x->n_held; l++) {
@@ -76,19 +53,11 @@ static void report_stale(struct incidents *x, struct arena *a, const bson_t *eve
   if (doc_has(details, "outcomeOf")) {
     output_event(&x->dated, "outcome", fields, "The %s on %s that %s rejected has ended on %s after %s.%s", command,
                  doc_str(details, "ns", ""), shard, router, duration_text(a, doc_i64(details, "afterMs", 0)),
-                 outcome_text(a, details));
+                 rejection_outcome_text(a, details));
     return;
   }
-  if (doc_has(details, "omitted")) {
-    output_event(&x->dated, "stale", fields, "Shards rejected %s of %s.",
-                 text_count(a, doc_i64(details, "omitted", 0), "more request"), router);
-    return;
-  }
-  const char *text = arena_printf(a, "%s sent %s %s on %s to %s%s. %s %s.%s", router,
-                                  strchr("aeiou", command[0]) ? "an" : "a", command, doc_str(details, "ns", ""), shard,
-                                  version_text(a, doc_str(details, "error", ""), doc_str(details, "sent", NULL)), shard,
-                                  reply_text(a, details), outcome_text(a, details));
-  if (x->out->json) // Programs count these events.
+  const char *text = rejection_text(a, router, details);
+  if (x->out->json || doc_has(details, "omitted")) // Programs count these events.
     output_event(&x->dated, "stale", fields, "%s", text);
   else
     hold_line(x, text);
@@ -127,35 +96,16 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "ns", BCON_UTF8(ns), "range", BCON_UTF8(short_range_text(a, event)), "from", BCON_UTF8(from),
               "to", BCON_UTF8(to), "ok", BCON_BOOL(ok));
-  bool stepped_down = doc_bool(details, "steppedDown", false);
-  const char *error = doc_str(details, "errmsg", "it was aborted.");
-  if (stepped_down) BSON_APPEND_BOOL(fields, "steppedDown", true);
-  // The donor has not accepted a range. After its failover, it rejects the repeated request for a range that has moved.
-  if (!ok && !doc_has(details, "min")) {
-    output_event(&x->dated, "migration", fields, "%s did not begin a migration of %s to %s.%s %s", from, ns, to,
-                 strstr(error, "StaleConfig") ? " An earlier attempt may already have moved the range." : "", error);
-    return;
-  }
-  if (!ok && stepped_down) {
-    output_event(
-        &x->dated, "migration", fields,
-        "A former primary of %s has left its attempt to migrate %s %s to %s. Its successor decides the outcome.", from,
-        ns, range, to);
-    return;
-  }
-  if (!ok) {
-    output_event(&x->dated, "migration", fields, "The migration of %s %s from %s to %s failed: %s", ns, range, from, to,
-                 error);
-    return;
-  }
+  if (doc_bool(details, "steppedDown", false)) BSON_APPEND_BOOL(fields, "steppedDown", true);
   int64_t blocked_ms = doc_i64(details, "step 5 of 6", 0) + doc_i64(details, "step 6 of 6", 0);
-  BSON_APPEND_INT64(fields, "blockedMs", blocked_ms);
   struct attempts *attempts = attempts_of(x, a, event);
-  const char *blocked = stepped_down ? "Its donor lost its primary, so it is unknown how long writes were blocked"
-                                     : arena_printf(a, "Writes were blocked for %s%s", duration_text(a, blocked_ms),
-                                                    attempts->count > 1 ? " in the last attempt" : "");
-  output_event(&x->dated, "migration", fields, "%s %s moved from %s to %s. %s.", ns, range, from, to, blocked);
-  attempts->count = 0;
+  const char *text = migration_failure_text(a, "moveChunk.from", ns, range, details);
+  if (!text)
+    text = arena_printf(a, "%s %s moved from %s to %s. Writes were blocked for %s%s.", ns, range, from, to,
+                        duration_text(a, blocked_ms), attempts->count > 1 ? " in the last attempt" : "");
+  if (ok) BSON_APPEND_INT64(fields, "blockedMs", blocked_ms);
+  if (ok) attempts->count = 0;
+  output_event(&x->dated, "migration", fields, "%s", text);
 }
 
 static const char *key_text(struct arena *a, const bson_t *details, const char *field) {
@@ -177,10 +127,7 @@ static const char *catalog_text(struct arena *a, const bson_t *event, const bson
   if (!strcmp(what, "reshardCollection.end") || !strcmp(what, "refineCollectionShardKey.end"))
     return arena_printf(a, "The shard key of %s is now %s.", ns, key_text(a, details, "newKey"));
   if (!strcmp(what, "moveChunk.recovered"))
-    return arena_printf(a, "%s has recovered its interrupted migration of %s %s to %s. %s",
-                        doc_str(details, "from", ""), ns, moved_range_text(a, event, details),
-                        doc_str(details, "to", ""),
-                        !strcmp(doc_str(details, "note", ""), "success") ? "The range has moved." : "It was aborted.");
+    return migration_failure_text(a, what, ns, moved_range_text(a, event, details), details);
   if (!strcmp(what, "movePrimary.end"))
     return arena_printf(a, "The primary shard of %s is now %s.", ns, doc_str(details, "to", "another shard"));
   if (!strcmp(what, "dropCollection") || !strcmp(what, "dropDatabase")) return arena_printf(a, "%s was dropped.", ns);

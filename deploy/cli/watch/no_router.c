@@ -56,8 +56,11 @@ static void probe(struct operation *op, size_t i, void *ctx) {
 void explain_no_router(struct operation *op, const struct command_line *line, struct error *err) {
   struct config_servers c = {0};
   struct error cause = *err;
-  if (!check_router_has_started(line, err) || !error_is_network(cause.code) || !locate_config_servers(line, &c.uri))
-    return;
+  if (!check_router_has_started(line, err) || !error_is_network(cause.code)) return;
+  if (!locate_bypasses_launcher(line))
+    (void)error_set(err, cause.code, "No address of the cluster responds, and '%s' shows why. %s",
+                    user_command(op->arena, "status"), cause.message);
+  if (!locate_config_servers(line, &c.uri)) return;
   // Like a router's connections, these do not pass through a cut.
   c.remotes = remotes_new(op->loop, "shardlet");
   op_parallel(op, c.uri.n_hosts, probe, &c);

@@ -102,7 +102,9 @@ const char *request_subject_text(struct arena *a, const bson_t *r) {
 }
 
 static const char *others_text(struct arena *a, const struct story *s) {
-  return s->count > 1 ? arena_printf(a, ", and %s", text_count(a, s->count - 1, "similar request")) : "";
+  if (s->count < 2) return "";
+  return arena_printf(a, ", and %s of up to %s", text_count(a, s->count - 1, "similar request"),
+                      duration_text(a, BSON_MAX(s->longest_ms, 1)));
 }
 
 // --- filters ---
@@ -183,10 +185,8 @@ static void print_stories(struct arena *a, const struct stories *list, bool runn
         arena_printf(a, "%s on %s%s%s", duration_text(a, BSON_MAX(ms, 1)), doc_str(r, "server", ""),
                      optional(a, r, "shape", ", filter ", ""), optional(a, r, "comment", ", comment \"", "\""));
     const char *time = clock_text(a, doc_i64(r, "start", 0)), *first = clock_text(a, s->first_ms);
-    output_paragraph(
-        time, arena_printf(a, "%s (%s)%s%s%s", request_subject_text(a, r), details, others_text(a, s),
-                           s->longest_ms > ms ? arena_printf(a, " of up to %s", duration_text(a, s->longest_ms)) : "",
-                           strcmp(time, first) ? arena_printf(a, " since %s", first) : ""));
+    output_paragraph(time, arena_printf(a, "%s (%s)%s%s", request_subject_text(a, r), details, others_text(a, s),
+                                        strcmp(time, first) ? arena_printf(a, " since %s", first) : ""));
     output_paragraph("", doc_str(r, "text", ""));
     (void)puts("");
   }
@@ -211,6 +211,7 @@ static void print_list(struct arena *a, const bson_t *list, const struct bson_ar
       output_summary(&out, NULL, doc_str(&source, "text", ""));
     else
       bson_array_add_str(&starts, arena_printf(a, "%s at %s", name, clock_text(a, doc_i64(&source, "since", 0))));
+    if (doc_has(&source, "note")) output_summary(&out, NULL, doc_str(&source, "note", ""));
     if (evicted)
       output_summary(
           &out, NULL,

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "common/base/clock.h"
+#include "common/tools/control/process_advice.h"
 #include "common/tools/control/user_commands.h"
 #include "common/tools/observer/fault_fields.h"
 #include "deploy/cli/text.h"
@@ -46,7 +47,7 @@ static const bson_t *set_row(struct arena *a, const struct daemon_state *member,
 
 // Returns true if a router runs. A client cut does not count against that.
 static bool note_routers(struct arena *a, const struct evidence *e, const struct claims *claims,
-                         struct bson_array *notes) {
+                         struct bson_array *notes, struct bson_array *commands) {
   bool any_runs = false, any_serves = false;
   for (size_t i = 0; i < e->n; i++) {
     const struct daemon_state *d = e->daemons[i];
@@ -64,6 +65,12 @@ static bool note_routers(struct arena *a, const struct evidence *e, const struct
       bson_array_add_str(notes, arena_printf(a, "%s It is unknown whether clients reach it.", claim_text(a, c)));
   }
   if (!any_serves) bson_array_add_str(notes, "No router serves clients.");
+  for (size_t i = 0; !any_runs && i < e->n; i++) {
+    const struct daemon_state *d = e->daemons[i];
+    bool has_own_remedy = d->row && d->row->died;
+    const char *command = d->is_router && !has_own_remedy ? process_repair_command(a, d->name, d->state) : NULL;
+    if (command) bson_array_add_str(commands, command);
+  }
   return any_runs;
 }
 
@@ -74,18 +81,25 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
   const bson_t *hold = evidence_hold(a, e);
   const char *command;
   for (size_t i = 0; is_known && i < e->n; i++) {
+    healthy &= !e->daemons[i]->row || !e->daemons[i]->row->died;
     if (!evidence_starts_set(e, i)) continue;
     struct set_health health = evidence_health(a, e, e->daemons[i]->set);
     bson_array_add(&sets, set_row(a, e->daemons[i], &health, &claims));
     healthy &= health.primary != NULL;
   }
   for (size_t i = 0; i < claims.n; i++) {
-    if (claim_rules[claims.items[i]->kind].place < IN_NOTES) continue;
-    bson_array_add_str(notes, claim_full_text(a, claims.items[i]));
-    for (struct array_reader r = array_at(claims.items[i]->values, "commands"); array_next_str(&r, &command);)
+    const struct claim *c = claims.items[i];
+    if (c->kind == CLAIM_UNREACHABLE && !c->witness->row)
+      bson_array_add_str(notes, claim_phrase(a, "note", "unreachable", c->values));
+    bool is_lasting_cut = c->kind == CLAIM_CUT && bson_empty(evidence_timers(a, e, c->witness));
+    if (is_lasting_cut && (command = process_repair_command(a, c->witness->name, "cut off")))
+      bson_array_add_str(&commands, command);
+    if (claim_rules[c->kind].place < IN_NOTES) continue;
+    bson_array_add_str(notes, claim_full_text(a, c));
+    for (struct array_reader r = array_at(c->values, "commands"); array_next_str(&r, &command);)
       bson_array_add_str(&commands, command);
   }
-  if (is_known && !strcmp(e->daemons[0]->set, CONFIG_SET)) healthy &= note_routers(a, e, &claims, notes);
+  if (is_known && !strcmp(e->daemons[0]->set, CONFIG_SET)) healthy &= note_routers(a, e, &claims, notes, &commands);
   BCON_APPEND(status, "sets", BCON_ARRAY(sets.bson), "mode", BCON_UTF8(roster_mode(evidence_roster(a, e, NULL))));
   if (notes->n) BSON_APPEND_ARRAY(status, "notes", notes->bson);
   if (commands.n) BSON_APPEND_ARRAY(status, "commands", commands.bson);
@@ -188,7 +202,7 @@ static void print_table(struct arena *a, const bson_t *status, const char *obser
     (void)puts("");
     print_sentence(note);
   }
-  if (doc_has(status, "commands")) (void)puts("\nTo bring the members back, run:");
+  if (doc_has(status, "commands")) (void)puts("\nTo repair the cluster, run:");
   output_commands(status);
   for (struct array_reader r = array_at(status, "members"); array_next_doc(&r, &one);) print_rollbacks(a, &one);
   for (struct array_reader r = array_at(status, "problems"); array_next_doc(&r, &one);) {

@@ -13,7 +13,7 @@ static void add_hex(struct buf *to, struct key k) {
 }
 
 // The values without their names, ends of the key space by their short ones.
-static void add_values(struct buf *to, struct arena *a, const bson_t *key) {
+static const char *values_text(struct arena *a, const bson_t *key) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   bson_iter_t it;
   if (bound_is_all(key, BSON_TYPE_MINKEY)) {
@@ -26,7 +26,7 @@ static void add_values(struct buf *to, struct arena *a, const bson_t *key) {
       more = bson_iter_next(&it);
     }
   }
-  json_text(to, buf_str(&text));
+  return arena_strdup(a, buf_str(&text));
 }
 
 static void add_number(struct buf *to, const bson_value_t *v) {
@@ -48,7 +48,7 @@ void json_key(struct buf *to, struct arena *a, const bson_t *key) {
   buf_add_byte(to, '[');
   add_hex(to, bound_key(a, key));
   buf_add_byte(to, ',');
-  add_values(to, a, key);
+  json_text(to, values_text(a, key));
   if (bson_iter_init(&it, key) && bson_iter_next(&it)) add_number(to, bson_iter_value(&it));
   buf_add_byte(to, ']');
 }
@@ -63,4 +63,10 @@ static void add_key_of(struct buf *to, struct arena *a, const char *name, const 
 void json_bounds(struct buf *to, struct arena *a, const bson_t *doc) {
   add_key_of(to, a, "min", doc);
   add_key_of(to, a, "max", doc);
+}
+
+const char *bounds_text(struct arena *a, const bson_t *doc) {
+  bson_t min, max;
+  return arena_printf(a, "[%s, %s)", doc_doc(doc, "min", &min) ? values_text(a, &min) : "?",
+                      doc_doc(doc, "max", &max) ? values_text(a, &max) : "?");
 }

@@ -10,6 +10,8 @@
 void json_key(struct buf *to, struct arena *a, const bson_t *key);
 // Appends `,"min":KEY` and `,"max":KEY` for each of these fields that the document has.
 void json_bounds(struct buf *to, struct arena *a, const bson_t *doc);
+// Returns the range between the same two fields, such as "[100, Max)".
+const char *bounds_text(struct arena *a, const bson_t *doc);
 void json_place(struct buf *to, struct arena *a, struct key encoded, const bson_value_t *first);
 
 #endif

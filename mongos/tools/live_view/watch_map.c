@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/tools/observer/incident_text.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/internal.h"
 #include "mongos/tools/live_view/key_json.h"
@@ -305,6 +306,9 @@ static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
     json_bounds(to, a, is_split ? &part : &details);
     buf_printf(to, ",\"details\":");
     json_doc(to, &details);
+    const char *failure = migration_failure_text(a, what, doc_str(row, "ns", ""), bounds_text(a, &details), &details);
+    if (failure) buf_printf(to, ",\"text\":");
+    if (failure) json_text(to, failure);
   }
   end(v);
   if (!strcmp(what, "resharding.coordinator.transition")) v->reshards = true;

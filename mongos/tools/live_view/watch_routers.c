@@ -8,6 +8,7 @@
 #include "common/net/remote/replica_set_history.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/observer/fault_fields.h"
+#include "common/tools/observer/incident_text.h"
 #include "common/tools/observer/launcher_feed.h"
 #include "mongos/tools/live_view/daemons.h"
 #include "common/tools/live_view/json.h"
@@ -62,6 +63,8 @@ static void tell_rejections(struct view *v, struct arena *a, const char *router,
     add_identity(to, a, router);
     buf_printf(to, ",\"details\":");
     json_doc(to, &record);
+    buf_printf(to, ",\"text\":");
+    json_text(to, rejection_text(a, short_host(a, router), &record));
     journal_end(v->journal);
     web_news(v->web);
   }

@@ -53,8 +53,8 @@ test('a repair is an action if the cluster allows it, and otherwise a command', 
 
 test('the outcome of a waiting rejection replaces its line, and equal rejections share one', () => {
   const details = { id: 1, error: 'StaleConfig', command: 'find', ns: 'shop.orders', shard: 'sh1', wanted: '2|1', retriedOn: [] };
-  const stale = more => ({ type: 'stale', time: 1500, router: 'r:1', name: 'r', details: { ...details, ...more } });
-  const { news } = pageAfter(stale({ waiting: true }), stale({ id: 2, outcomeOf: 1, retriedOn: ['sh2'] }));
+  const stale = (more, text = 'sh1 replied StaleConfig.') => ({ type: 'stale', time: 1500, router: 'r:1', name: 'r:1', text, details: { ...details, ...more } });
+  const { news } = pageAfter(stale({ waiting: true }, 'It has not been able to retry.'), stale({ id: 2, outcomeOf: 1 }, 'It retried on sh2.'));
   assert.match(news, /retried on sh2/);
   assert.doesNotMatch(news, /not been able/);
   assert.match(pageAfter(stale({}), stale({ id: 2 }), stale({ id: 3 })).news, /replied StaleConfig. \(3 times\)$/);
@@ -72,22 +72,9 @@ test('a migration names its collection, which the page can follow', () => {
   assert.equal(followed('shop.orders', 'test.big'), undefined);
 });
 
-test('a former primary does not know how long its migration has blocked writes', () => {
-  const { news } = pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.from', time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note: 'success', steppedDown: true } });
-  assert.match(news, /migrated from sh1 to sh2. Its donor lost its primary, so it is unknown/);
-});
-
-test('a recovered migration is listed with its outcome', () => {
-  const newsOf = note => pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.recovered', time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note } }).news;
-  assert.match(newsOf('success'), /sh1 has recovered its interrupted migration .* to sh2\. The range has moved/);
-  assert.match(newsOf('aborted'), /to sh2\. It was aborted/);
-});
-
-test('a request that the donor rejects is no aborted migration', () => {
-  const newsOf = (errmsg, bounds) => pageAfter({ type: 'change', ns: 'a.b', what: 'moveChunk.from', time: 2000, ...bounds, details: { from: 'sh1', to: 'sh2', note: 'aborted', errmsg } }).news;
-  assert.match(newsOf('StaleConfig: Not mine.'), /sh1 did not begin a migration of a.b to sh2\. An earlier attempt may already have moved the range\. StaleConfig/);
-  assert.match(newsOf('BadValue: No.'), /sh1 did not begin a migration of a.b to sh2\. BadValue/);
-  assert.match(newsOf('BadValue: No.', { min: ['0a', 'Min'] }), /was aborted: BadValue/);
+test('a migration that has met a failure is listed in the words of its event', () => {
+  for (const [what, note] of [['from', 'success'], ['from', 'aborted'], ['recovered', 'success']])
+    assert.match(pageAfter({ type: 'change', ns: 'a.b', what: `moveChunk.${what}`, time: 2000, min: ['0a', 'Min'], details: { note }, text: 'Its text.' }).news, /^Its text\.$/);
 });
 
 test('a table from an earlier epoch is stale until the router refreshes it', () => {

@@ -220,7 +220,7 @@ test('an entry has only requests with the same collection, outcome and waits, an
     if (ms < 1000) await sleep(1000);
   }
   const [first, longest] = (await list()).requests.filter(r => r.comment === 'blocked');
-  assert.match((await run()).join(' ').replace(/\s+/g, ' '), new RegExp(`${clock(longest)} insert on shop.c by shop [^)]*\\), and 1 similar request since ${clock(first)}`));
+  assert.match((await run()).join(' ').replace(/\s+/g, ' '), new RegExp(`${clock(longest)} insert on shop.c by shop [^)]*\\), and 1 similar request of up to [\\d.]+ m?s since ${clock(first)}`));
 
   await shop.collection('d').insertOne({ _id: -1 });
   const duplicate = (client, name, comment) => ignore(client.db('shop').collection(name).insertOne({ _id: -1, k: -1 }, { comment }));

@@ -51,21 +51,12 @@ function changeText(e, moment) {
     }
     case 'merge': case 'autoMerge': return [`Adjacent chunks of ${e.ns} were merged.`, 'merge'];
     case 'moveChunk.from': {
-      // The donor has not accepted a range. After its failover, it rejects the repeated request for a range that has moved.
-      if (d.note !== 'success' && !e.min) {
-        const doubt = /StaleConfig/.test(d.errmsg) ? ' An earlier attempt may already have moved the range.' : '';
-        return [`${d.from} did not begin a migration of ${e.ns} to ${d.to}.${doubt} ${d.errmsg ?? ''}`, 'request rejected', !doubt];
-      }
-      if (d.steppedDown && d.note === 'success') return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to}. Its donor lost its primary, so it is unknown how long writes were blocked.`, 'migration'];
-      if (d.steppedDown) return [`A former primary of ${d.from} has left its attempt to migrate ${range} of ${e.ns} to ${d.to}. Its successor decides the outcome.`, 'migration interrupted', true];
-      if (/ChunkTooBig|Cannot move chunk: the maximum/.test(d.errmsg)) return [`The chunk ${range} of ${e.ns} is too large to migrate (ChunkTooBig).`, 'chunk too big', true];
-      if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
+      if (e.text) return d.note === 'success' ? [e.text, 'migration'] : [e.text, !e.min ? 'request rejected' : d.steppedDown ? 'migration interrupted' : 'migration aborted', true];
       const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
       const took = duration(all) + heldText(moment, 'migration', e), scope = moment.attempts[chunkOf(e)] > 1 ? ' Both times cover only the last attempt.' : '';
       return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${took}. Writes were blocked for ${duration(steps[4] + steps[5])}.${scope}`, 'migration'];
     }
-    case 'moveChunk.recovered':
-      return [`${d.from} has recovered its interrupted migration of ${range} of ${e.ns} to ${d.to}. ${d.note === 'success' ? 'The range has moved.' : 'It was aborted.'}`, 'migration recovered'];
+    case 'moveChunk.recovered': return [e.text, 'migration recovered'];
     case 'resharding.coordinator.transition': return d.newState in reshardingPhases ? [`The resharding of ${e.ns} ${reshardingPhases[d.newState]}.`, d.newState] : null;
     case 'reshardCollection.end': case 'refineCollectionShardKey.end':
       return [`The shard key of ${e.ns} changed from ${shell(d.oldKey)} to ${shell(d.newKey)}.`, 'new shard key'];

@@ -14,21 +14,13 @@ import { count, duration, listText, liveSetUrl, many, setText } from './words.js
 /** After a pause of `pauseMs`, the same cause gets a new heading. */
 const pauseMs = 10000, mostBranches = 4, mostInnerWaits = 3;
 
-/** The label and the heading of each kind of wait. @type {Record<string, [string, string]>} */
+/** The label of each kind of wait. @type {Record<string, string>} */
 const waits = {
-  reply: ['reply of {on}', '{by} waited for {on}'], silence: ['{on} sent nothing', '{on} sent nothing'], stoodStill: ['{by} stood still', '{by} stood still'],
-  primary: ['no primary in {on}', '{by} found no primary in {on}'], member: ['no suitable member in {on}', '{by} found no suitable member in {on}'],
-  refresh: ['refresh', '{by} waited for a routing table'],
-  replication: ['replication', '{by} waited for replication'], catchUp: ['catching up', '{by} waited to catch up'], lock: ['lock', '{by} waited for a lock'],
-  session: ['busy session', '{by} waited for another command of the session'], work: ['internal work', '{by} waited for internal work'],
-  criticalSection: ['critical section', '{on} was in a critical section'], prepared: ['prepared transaction', '{by} waited for a prepared transaction'],
-  hold: ['hold', '{by} waited at a hold'], stall: ['stall', '{by} was stalled'], delay: ['injected delay', '{by} waited for an injected delay'],
-  cut: ['client cut', '{by} was cut from the client'], handover: ['handover', '{by} was in a change of primaries'], repeat: ['recognized as a retry', ''],
-  ddl: ['DDL operation', '{by} waited for a DDL operation'], diskSpace: ['disk space', '{by} waited for disk space'], fsyncLock: ['fsyncLock', '{by} waited for fsyncUnlock'],
-  idleShard: ['held event', '{by} waited for a later time from {on}'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} was slow to reply'],
+  reply: 'reply of {on}', silence: '{on} silent', stoodStill: 'standstill of {by}', primary: 'no primary in {on}', member: 'no suitable member in {on}',
+  catchUp: 'catching up', session: 'busy session', work: 'internal work', criticalSection: 'critical section', prepared: 'prepared transaction',
+  delay: 'injected delay', cut: 'client cut', repeat: 'recognized as a retry', ddl: 'DDL operation', diskSpace: 'disk space', idleShard: 'held event',
+  newData: 'new data', other: 'other wait',
 };
-/** @type {Record<string, string>} */
-const presentTense = { waited: 'waits', sent: 'sends', found: 'finds', was: 'is' };
 /** @type {Record<string, string>} */
 const retryRemarks = { unsafe: 'a retry is not safe', cursor: 'a cursor cannot move', attempts: 'too many attempts', time: 'no time for a retry' };
 /** @type {Record<string, string>} */
@@ -52,7 +44,7 @@ const isOnlyMarked = r => !!r.comment?.startsWith('shardlet') && !r.running && !
 const isStale = step => /^Stale/.test(step.errorName);
 
 /**
- * Names the cause of a request's trouble, and links to its picture.
+ * Returns the heading of a request, with a link to the picture of its trouble.
  * @param {RequestRecord} r @param {{failover?: Origin, migration?: string, set?: string}} known from the cluster's events.
  *   `migration` is the id of a row of config.changelog, and `set` is the name of a plain set. @returns {Origin}
  */
@@ -63,15 +55,7 @@ export function originOf(r, { failover, migration, set: plainSet }) {
   /** @type {Origin['link']} */
   const link = isAboutChunks && ns ? [migration ? 'Show the migration' : 'Show the chunks', `/#${new URLSearchParams({ ns, ...migration && { event: migration } })}`]
     : failover?.link ?? (set && (cause || !r.code || !plainSet) && !isOnlyMarked(r) ? [`Show ${setText(set)}`, liveSetUrl(set)] : undefined);
-  const heading = cause ? (waits[kindOf(cause)] ?? waits.other)[1] : '';
-  if (heading) return { link, title: fill(r.running ? heading.replace(/waited|sent|found|was/, verb => presentTense[verb]) : heading, cause) };
-  if (failed && isStale(failed)) return { link, title: `${r.server} had a stale routing table` };
-  if (failed && failed.errorName !== r.error) return { link, title: `A call to ${setText(failed.on)} failed` };
-  if (r.code) return { title: 'Failed without a long wait' };
-  if (r.repeated) return { title: 'A retry of a write that was already applied' };
-  if (isOnlyMarked(r)) return { title: 'Requested by a comment' };
-  const slowest = r.steps.filter(s => s.for === 'reply' && !s.count && 2 * s.ms > r.ms && s.ms >= 100).sort((a, b) => b.ms - a.ms)[0];
-  return { title: slowest && !r.running && !r.awaits ? `${slowest.on} was slow to reply` : r.running ? 'Still running' : r.clientLeft ? 'The client left' : r.ms < 100 ? 'A short wait or a retry' : 'Slow, without one main wait' };
+  return { title: r.heading.replace(/\.$/, ''), link: cause || (failed && (isStale(failed) || failed.errorName !== r.error)) ? link : undefined };
 }
 
 /** Returns the stories under their causes, with the present first. @param {RequestRecord[]} requests @param {(r: RequestRecord) => Origin} explain @returns {Group[]} */
@@ -93,7 +77,7 @@ export function groupsOf(requests, explain) {
 
 /** @param {Group[]} groups @param {boolean} [lacksSources] @returns {[string, string]} */
 export function headlineOf(groups, lacksSources) {
-  const all = groups.flatMap(g => g.rows.flat()), present = groups.filter(g => g.running), running = all.filter(r => r.running), past = all.filter(r => !r.running && !isOnlyMarked(r));
+  const all = groups.flatMap(g => g.rows.flat()), running = all.filter(r => r.running), past = all.filter(r => !r.running && !isOnlyMarked(r));
   const failed = countOf(past.filter(r => r.code)), left = countOf(past.filter(r => r.clientLeft)), doubtful = countOf(past.filter(r => r.applied === 'unknown'));
   const parts = /** @type {[number, string, string][]} */ ([[countOf(past) - failed - left, 'waited or was retried', 'waited or were retried'], [failed, 'failed', 'failed'], [left, 'lost its client', 'lost their client']]);
   const summary = parts.filter(([n]) => n).map(([n, one, several], i) => `${i ? count(n) : many(n, 'request')} ${n === 1 ? one : several}`).join(', ').replace(/(.*), /, '$1, and ');
@@ -101,15 +85,14 @@ export function headlineOf(groups, lacksSources) {
   if (!all.length && lacksSources) return ['The list is incomplete', 'The daemons that answer have no record of a slow or failed request.'];
   if (!all.length) return ['No slow or failed request is on record', 'Connect your application and break something. Its requests appear here when they wait, are retried or fail.'];
   if (!running.length) return [summary || `${many(countOf(all), 'request was', 'requests were')} marked with a comment`, rest];
-  const because = present.length === 1 && running[0].cause ? `, because ${present[0].origin.title}` : '';
-  return [`${many(countOf(running), 'request is', 'requests are')} waiting now${because}`, `${summary && `Earlier, ${summary}. `}${rest}`];
+  return [`${many(countOf(running), 'request is', 'requests are')} waiting now`, `${summary && `Earlier, ${summary}. `}${rest}`];
 }
 
 /** Returns the warnings about daemons whose records are missing, and the other limits of the list. @param {RequestList['sources']} sources @param {boolean} isPlain */
 export function limitsOf(sources, isPlain) {
   const full = sources.filter(s => s.evicted).map(s => s.name), daemon = isPlain ? 'member' : 'router';
   return {
-    warnings: sources.filter(s => !s.reached).map(s => s.text),
+    warnings: sources.flatMap(s => s.text ?? s.note ?? []),
     limits: `It does not know how long a driver waited for ${isPlain ? 'a primary' : 'a server'} or a connection. A ${daemon} lists nothing while it is paused, and loses its records when it exits.${
       full.length ? ` ${listText(full)} had to discard old records of frequent stories.` : ''}`,
   };
@@ -121,7 +104,7 @@ export function summaryOf(row) {
   const isMany = r.command === 'insert' ? row.every(x => x.documents > 1) : row.every(x => x.multi && !x.documents);
   const notes = [r.documents && many(r.documents, r.command === 'insert' ? 'document' : 'statement'), r.shape !== '{}' && r.shape,
     r.applied && !r.transaction && (r.retryable ? 'retryable' : 'not retryable')];
-  const verdict = r.applied === 'no' && r.retryable ? 'this attempt wrote nothing' : r.applied === 'yes' && r.affected === 0 ? 'nothing was changed' : verdicts[r.applied] ?? (r.transaction ? verdicts.ifCommitted : '');
+  const verdict = r.applied === 'no' && r.retryable ? 'attempt not applied' : r.applied === 'yes' && r.affected === 0 ? 'no match' : verdicts[r.applied] ?? (r.transaction ? verdicts.ifCommitted : '');
   const [result, remark] = r.running ? ['no reply yet', `for ${time}`] : r.clientLeft ? ['the client left', verdict || `after ${time}`]
     : r.unacknowledged ? ['no reply, as w: 0', verdict] : r.code ? [r.error ?? `error ${r.code}`, verdict || `after ${time}`] : [`ok ${countOf(row) > 1 && longestOf(row) >= 1 ? 'within' : 'after'} ${span(longestOf(row))}`, verdict];
   return {
@@ -134,12 +117,12 @@ export function summaryOf(row) {
 function linesOf(r, step, inner) {
   const isCall = step.for === 'reply', silence = inner.find(s => s.for === 'silence' && s.on === step.on && s.ms > 0.8 * step.ms);
   /** @param {RequestStep} s @param {string} name */
-  const label = (s, name = fill(waits[kindOf(s)]?.[0] ?? s.for, s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
+  const label = (s, name = fill(waits[kindOf(s)] ?? kindOf(s), s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
   const isSilent = (/** @type {RequestStep} */ s) => s.for === 'silence' || s.for === 'stoodStill', open = (/** @type {RequestStep} */ s) => (s.running ? ' open' : '');
   const reported = inner.filter(s => !(silence && isSilent(s)) && s.ms >= Math.max(r.ms / 10, 1) && (s.for !== 'reply' || s.ms >= 100)).sort((a, b) => b.ms - a.ms).slice(0, mostInnerWaits).sort((a, b) => a.start - b.start);
   const kind = silence || isSilent(step) ? 'silent' : step.error || step.running || step.for === 'primary' ? 'wait' : isCall ? 'ok' : 'own';
   const followsFailure = r.steps.some(s => s.for === 'reply' && s.error && !isStale(s) && s.set === step.set && s !== step && endOf(s) <= step.start + 1);
-  const text = silence ? `${step.on} ${silence.running ? 'has sent' : 'sent'} nothing for ${span(silence.ms)}` : isCall ? label(step, `${followsFailure ? 'retry: ' : ''}${step.on}`)
+  const text = silence ? label(silence) : isCall ? label(step, `${followsFailure ? 'retry: ' : ''}${step.on}`)
     : label(step, followsFailure && kindOf(step) === 'primary' ? 'no primary' : undefined);
   const versions = step.stale?.sent && step.stale.wanted ? ` · sent ${step.stale.sent}, has ${step.stale.wanted}` : '';
   /** @type {Line} */

@@ -113,7 +113,9 @@ export function passagesOf(e, requests) {
   const later = claimsIn(e, next?.t ?? end, until);
   const of = (/** @type {string} */ step) => during.filter(c => c.step === step);
   const [noticeTitle, noticeLesson] = notices[e.claim.values.cause] ?? ['The members need a primary'];
-  const found = later.filter(c => c.kind === 'router found' && c.values.term === next?.term);
+  const found = later.filter(
+    c => c.kind === 'router found' && c.values.term === next?.term && (!e.routing || c.values.host === e.routing.host),
+  );
   const isReturn = (/** @type {TimedClaim} */ c) => c.step === 'return' || (c.step === 'notice' && c.t > end);
   const returned = later.filter(
     c => c.values.host === old?.host && isReturn(c) && e.comeback?.facts.some(f => Math.abs(f.t - c.t) < 1),

@@ -78,16 +78,5 @@ export const outageOf = (moment, set) => outageLabel(moment.claims, set, ownRout
 /** Returns the launcher's name for a router, or else its host. @param {Daemons} moment @param {Record<string, any>} router @returns {string} */
 export const routerText = (moment, router) => moment.launched[router.host] ?? router.name;
 
-/** Describes a request that a shard rejected because of its version. @param {Daemons} moment @param {Event} e */
-export function rejectionText(moment, e) {
-  const d = e.details, router = routerText(moment, e);
-  if (d.omitted) return `Shards rejected ${many(d.omitted, 'more request')} of ${router}.`;
-  const version = d.sent ? ` with ${d.error === 'StaleDbVersion' ? 'database ' : ''}version ${d.sent}` : '';
-  return [
-    `${router} sent ${/^[aeiou]/.test(d.command) ? 'an' : 'a'} ${d.command} on ${d.ns} to ${d.shard}${version}.`,
-    d.wanted ? `${d.shard} has ${d.wanted === '0|0' ? 'no chunk (0|0)' : d.wanted} and replied ${d.error}.` : `${d.shard} replied ${d.error} (${d.reason}).`,
-    d.retriedOn.length ? `The router refreshed and retried on ${d.retriedOn.join(', ')}.` : '',
-    d.waiting ? 'The router has not been able to retry yet.' : '',
-    d.failure ? `The command failed with ${d.failure}.` : '',
-  ].filter(Boolean).join(' ');
-}
+/** Returns the text of the event `stale`, with the launcher's name for the router. @param {Daemons} moment @param {Event} e @returns {string} */
+export const rejectionText = (moment, e) => e.text.replace(e.name, routerText(moment, e));

@@ -76,7 +76,7 @@ export const steps = {
     process.kill(old.pid, 'SIGSTOP');
     const outcomes = await Promise.all([orders.insertOne({ k: 2 }), orders.updateMany({ k: 3 }, { $inc: { n: 1 } }), orders.insertOne({ k: 4 }, { session })].map(outcomeOf));
     process.kill(old.pid, 'SIGCONT');
-    await shows('pause', [...outcomes, `${old.name} sent nothing for`, 'may have been applied', 'in a transaction', 'Replay the failover']);
+    await shows('pause', [...outcomes, `${old.name} silent ·`, 'may have been applied', 'in a transaction', 'Replay the failover']);
     await replaySays('sent nothing for', 'pause');
   },
   'a kill aborts a transaction': async () => {
@@ -106,7 +106,7 @@ export const steps = {
     const migration = admin({ moveRange: 'shop.orders', min: { k: 50 }, max: { k: 100 }, toShard: 'sh2' });
     await cluster.held();
     const inserts = [60, 61, 62].map(k => orders.insertOne({ k }));
-    await shows('migration', ['no reply yet', 'is in a critical section', '× 3'], 'held-migration');
+    await shows('migration', ['no reply yet', 'has held the request in the critical section', '× 3'], 'held-migration');
     await cluster.release();
     await Promise.all([migration, ...inserts]);
     await shows('migration', ['StaleConfig', 'Show the migration']);
@@ -172,7 +172,7 @@ export const steps = {
     for (const target of ['sh2-secondary', 'sh2-primary']) await cluster.kill(target);
     assert.equal(await outcomeOf(orders.findOne({ k: 120 }, { maxTimeMS: 500 })), 'MaxTimeMSExpired');
     const inserts = Array.from({ length: 300 }, () => outcomeOf(orders.insertOne({ k: 120 })));
-    await shows('flood', ['finds no primary in sh2', '× 300', 'MaxTimeMSExpired'], 'lost-majority');
+    await shows('flood', ['has found no primary in sh2', '× 300', 'MaxTimeMSExpired'], 'lost-majority');
     await replaySays('shows a new primary', 'lost-majority');
     await cluster.revive();
     await Promise.all(inserts);

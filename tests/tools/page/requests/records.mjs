@@ -9,12 +9,12 @@ export const unreachable = { error: 6, errorName: 'HostUnreachable', lost: true 
 /** Returns an insert that begins `seconds` after START. */
 export const record = (story, seconds, steps, more) => ({
   id: `run:${++ids}`, story, server: 'mongos-1', app: 'shop', command: 'insert', ns: 'shop.orders', start: START + 1000 * seconds, ms: Math.max(0, ...steps.map(s => s.start + s.ms)),
-  ...!more?.running && { code: 0, applied: 'yes' }, retryable: true, steps, text: 'sh1-1 replied. The write was applied.', ...more,
+  ...!more?.running && { code: 0, applied: 'yes' }, retryable: true, steps, heading: `The trouble of ${story}.`, text: 'sh1-1 replied. The write was applied.', ...more,
 });
 export const listOf = (requests, ...sources) => ({ sources: [{ name: 'mongos-1', reached: true, since: START - 60000, evicted: 0 }, ...sources], requests });
 
 const silence = (member, ms, more) => [step('reply', member, 0, ms, more), step('silence', member, 0, ms, { depth: 1, running: more.running })];
-const silent = member => ({ cause: { for: 'silence', on: member, by: 'mongos-1', set: member.replace(/-\d+$/, '') } });
+const silent = member => ({ heading: `${member} sent nothing.`, cause: { for: 'silence', on: member, by: 'mongos-1', set: member.replace(/-\d+$/, '') } });
 export const hanging = (seconds, member = 'sh2-1') => record('hang', seconds, silence(member, 6200, { running: true }),
   { ...silent(member), running: true, applied: 'unknown', text: `The request is still waiting. ${member} has sent nothing for 6.2 s.` });
 export const retried = (seconds, more) => record('retry', seconds, [...silence('sh1-1', 1700, unreachable), step('reply', 'sh1-2', 1700, 4)], { ...silent('sh1-1'), ...more });

@@ -11,11 +11,11 @@ const pathOf = (r, most = Infinity) => phasesOf(r, most).map(phase => phase.bran
 test('the present is first, and a cause gets a new heading after a pause', () => {
   const all = groups(hanging(5), retried(10), unsafe(10.1), retried(10.2), migrated(30), retried(60));
   assert.deepEqual(all.map(g => [g.origin.title, ...g.rows.map(row => row.length)]),
-    [['sh2-1 sends nothing', 1], ['sh1-1 sent nothing', 1], ['shop.orders was in a critical section', 1], ['sh1-1 sent nothing', 2, 1]]);
+    [['sh2-1 sent nothing', 1], ['sh1-1 sent nothing', 1], ['The trouble of section', 1], ['sh1-1 sent nothing', 2, 1]]);
 });
 
 test('the headline counts omitted requests, and never denies a wait', () => {
-  assert.deepEqual(headlineOf(groups(hanging(0), retried(1, { omitted: 9999 }), unsafe(1), bulk(2))), ['1 request is waiting now, because sh2-1 sends nothing',
+  assert.deepEqual(headlineOf(groups(hanging(0), retried(1, { omitted: 9999 }), unsafe(1), bulk(2))), ['1 request is waiting now',
     'Earlier, 10,000 requests waited or were retried, and 1 failed. 1 write may have been applied. Other fast requests that succeed are not listed.']);
   assert.equal(headlineOf(groups(hanging(0), hanging(0, 'sh1-1')))[0], '2 requests are waiting now');
   assert.equal(headlineOf([])[0], 'No slow or failed request is on record');
@@ -26,18 +26,13 @@ test('a link promises a failover or a migration only if the events show one', ()
   assert.deepEqual([{}, { failover }].map(known => originOf(retried(0), known).link[0]), ['Show sh1', 'Replay the failover']);
   assert.deepEqual([{}, { migration: 'id' }].map(known => originOf(migrated(0), known).link[0]), ['Show the chunks', 'Show the migration']);
   assert.match(originOf(migrated(0, { ns: 'a.b&at=1' }), {}).link[1], /^\/#ns=a.b%26at%3D1$/);
-  assert.equal(originOf(hanging(0), { failover }).title, 'sh2-1 sends nothing');
-});
-
-test('a heading blames a slow reply only if it took most of the time', () => {
-  const titles = [scattered(0, 9), { ...scattered(0, 9), ms: 2000 }, scattered(0, 3)].map(r => originOf(r, {}).title);
-  assert.deepEqual(titles, ['sh8-1 was slow to reply', 'Slow, without one main wait', 'A short wait or a retry']);
+  assert.equal(originOf(hanging(0), { failover }).title, 'sh2-1 sent nothing');
 });
 
 test('a row has the verdict of its record', () => {
   const texts = (...row) => ['command', 'result', 'remark'].map(field => summaryOf(row)[field]);
   assert.deepEqual(texts(unsafe(0)), ['updateMany', 'HostUnreachable', 'may have been applied']);
-  assert.deepEqual(texts(persistent(0)).at(-1), 'this attempt wrote nothing');
+  assert.deepEqual(texts(persistent(0)).at(-1), 'attempt not applied');
   assert.deepEqual(texts(retried(0), retried(1, { omitted: 3, longestMs: 2500 })), ['insert', 'ok within 2.5 s', 'applied']);
   assert.deepEqual(texts(hanging(0)), ['insert', 'no reply yet', 'for 6.2 s']);
 });

@@ -1,4 +1,5 @@
 // The sentences about a request.
+#include "common/tools/observer/incident_text.h"
 #include "common/tools/observer/request_text.h"
 #include "tests/unit/tables.h"
 
@@ -110,7 +111,8 @@ static const struct {
     // The config server passes on the reports of a migration's donor.
     {"'clientLeft':true,'ms':800,'command':'moveRange'",
      CALL("cfg-1", "config", 0, 800, LOST) "," INNER("stall", 500, ""),
-     "cfg-1 had not replied after 800 ms. sh1-1 held the request for at least 500 ms because of 'shardlet stall'. The "
+     "cfg-1 had not replied after 800 ms. Then the connection closed. sh1-1 held the request for at least 500 ms "
+     "because of 'shardlet stall'. The "
      "request ended after 800 ms, but its connection had closed, so the client got no reply. The record does not show "
      "whether the command took effect."},
     // `shardlet release --next` has moved the hold to another step.
@@ -137,6 +139,18 @@ static const struct {
      "The bulk is ordered, so the router waited for each shard before it called the next. That took 30 round trips to "
      "2 shards. sh2-1 needed the most time, 600 ms for 15 of them. If the order does not matter, pass ordered: false, "
      "and the router calls all shards at once. The request succeeded after 900 ms."},
+    {"'ms':2510,'applied':'yes','multi':true",
+     CALL("sh1-1", "sh1", 0, 2500, "'unsent':true," LOST) "," OWN("silence", "sh1-1", 0, 2500,
+                                                                  "'depth':1,") "," CALL("sh1-1", "sh1", 2500, 10, ""),
+     "sh1-1 sent nothing for 2.5 s. That attempt was never sent. The router retried on sh1-1. The request succeeded "
+     "after 2.5 s. The write was applied."},
+    {"'ms':900,'w':3,'applied':'yes'", CALL("sh1-1", "sh1", 0, 900, "") "," INNER("replication", 890, ""),
+     "sh1-1 waited 890 ms for replication. The write concern was w: 3. The request succeeded after 900 ms. The write "
+     "was applied."},
+    {"'ms':9,'command':'find','partial':true", "", "The request succeeded after 9 ms, but only with partial results."},
+    {FAILED(10107, "NotWritablePrimary") "'ms':1,'applied':'no','retryable':true", "",
+     "The client got NotWritablePrimary, which means that the member was not the primary. This attempt wrote nothing. "
+     "A driver can retry such a write, and a retry that succeeds quickly is not listed."},
     // An unordered bulk would have waited for this one call too.
     {"'ms':900,'orderedRoundTrips':3", TRIPS("sh1-1", "sh1", 2, 2) "," CALL("sh2-1", "sh2", 1, 890, ""),
      "2 round trips to sh1-1 took 2 ms. sh2-1 replied after 890 ms. The request succeeded after 900 ms."},
@@ -170,6 +184,33 @@ static void test_only_an_unknown_result_may_have_been_applied(void **state) {
   }
 }
 
+static void test_headings(void **state) {
+  static const char *const rows[][2] = {
+      {"'running':true,'cause':{'for':'silence','on':'sh1-1','by':'mongos'}", "sh1-1 has sent nothing."},
+      {"'cause':{'for':'work','by':'sh1-1'}", "sh1-1 waited for internal work."},
+      {"'steps':[" CALL("sh1-1", "sh1", 0, 2, STALE) "]", "mongos had a stale routing table."},
+      {"'ms':901,'steps':[" CALL("sh1-1", "sh1", 0, 900, "") "]", "sh1-1 was slow to reply."},
+      {"'ms':2000,'steps':[" CALL("sh1-1", "sh1", 0, 900, "") "]", "Slow, without one main wait"},
+      {"'ms':5,'steps':[" CALL("sh1-1", "sh1", 0, 4, "") "]", "A short wait or a retry"}};
+  for (size_t i = 0; i < ROWS(rows); i++)
+    assert_string_equal(request_heading(memory, JSON("{'server':'mongos',%s}", rows[i][0])), rows[i][1]);
+}
+
+static void test_failures_of_migrations(void **state) {
+  static const char *const rows[][3] = {
+      {"moveChunk.from", "'note':'success','steppedDown':true", "moved from sh1 to sh2|unknown how long"},
+      {"moveChunk.from", "'errmsg':'StaleConfig: No.'", "did not begin|may already have moved"},
+      {"moveChunk.from", "'errmsg':'BadValue: No.'", "did not begin|BadValue|!may already"},
+      {"moveChunk.from", "'errmsg':'BadValue: No.','min':{}", "failed: BadValue"},
+      {"moveChunk.recovered", "'note':'success'", "has recovered|The range has moved"},
+      {"moveChunk.recovered", "'note':'aborted'", "has recovered|It was aborted"}};
+  for (size_t i = 0; i < ROWS(rows); i++)
+    assert_parts(
+        migration_failure_text(memory, rows[i][0], "a.b", "[1, 2)", JSON("{'from':'sh1','to':'sh2',%s}", rows[i][1])),
+        rows[i][2]);
+  assert_null(migration_failure_text(memory, "moveChunk.from", "a.b", "[1, 2)", JSON("{'note':'success'}")));
+}
+
 static void test_a_later_attempt_is_named(void **state) {
   const bson_t *later = JSON("{'command':'insert','server':'mongos-2','code':0}");
   assert_parts(request_sentences(memory, request_of(5), later, true),
@@ -179,6 +220,8 @@ static void test_a_later_attempt_is_named(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_stories),
+      cmocka_unit_test(test_headings),
+      cmocka_unit_test(test_failures_of_migrations),
       cmocka_unit_test(test_only_an_unknown_result_may_have_been_applied),
       cmocka_unit_test(test_a_later_attempt_is_named),
   };
