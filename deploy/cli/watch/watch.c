@@ -152,8 +152,9 @@ static bool poll_router(struct operation *op, struct watch *w) {
   struct error err;
   if (feed_poll(op, &w->feed, &err)) return true;
   w->feed.evidence->lacks_members = true; // Its samples no longer describe the present.
-  if (err.code == ERR_NetworkTimeout && clock_wall_ms() - began_ms < 2L * FEED_REPLY_MS)
-    lose_router(w, "unresponsive", began_ms);
+  if (err.code != ERR_NetworkTimeout || clock_wall_ms() - began_ms >= 2L * FEED_REPLY_MS) return false;
+  lose_router(w, "unresponsive", began_ms);
+  if (w->recorder) run_record_silence(w->game_day.record, began_ms);
   return false;
 }
 
@@ -252,7 +253,7 @@ static void run(struct operation *op, void *ctx) {
   for (size_t i = 0; i < STOP_SIGNALS; i++) {
     (void)uv_signal_init(loop_uv(op->loop), &w->signals[i]);
     w->signals[i].data = w;
-    (void)uv_signal_start(&w->signals[i], on_signal, stop_signals[i]);
+    if (!signal_is_ignored_by_nohup(stop_signals[i])) (void)uv_signal_start(&w->signals[i], on_signal, stop_signals[i]);
   }
   w->lines = (struct claim_lines){w->feed.evidence, claim_log_new(w->feed.evidence), &w->out, clock_wall_ms()};
   w->launcher = locate_bypasses_launcher(w->line) ? NULL : running_cluster(&err);

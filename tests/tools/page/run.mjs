@@ -1,37 +1,23 @@
-// Tests the live view in a browser, and writes screenshots to BIN/pictures. The steps of a suite share its cluster.
+// Tests the live view in a browser, and writes screenshots to BIN/pictures.
 //
 //   node tests/tools/page/run.mjs [SUITE...]        BIN: the folder with the daemons (build); CHROMIUM: the browser (found on PATH)
-import assert from 'node:assert/strict';
-import { browser, page, snap, unanswered, wrong } from './browser.mjs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import os from 'node:os';
+import readline from 'node:readline';
 
-const suites = process.argv.length > 2 ? process.argv.slice(2) : ['overview', 'demonstrations', 'endings', 'balancer', 'faults', 'sets/failovers', 'requests/layouts', 'requests/histories', 'buttons', 'chunk-files', 'holds', 'without-launcher', 'scripted'];
+// A suite mostly waits for demonstrations and animations, so several run at once. The longest come first.
+const all = ['endings', 'buttons', 'demonstrations', 'sets/failovers', 'requests/histories', 'faults', 'without-launcher', 'overview', 'holds', 'scripted', 'balancer', 'requests/layouts', 'chunk-files'];
+const waiting = process.argv.length > 2 ? process.argv.slice(2) : all, parallel = Math.min(os.availableParallelism(), 4);
 
-/** Stops at the first failed step, and returns false then. */
-async function runSteps(steps) {
-  for (const [name, step] of Object.entries(steps)) {
-    const began = Date.now();
-    try {
-      await step();
-      assert.deepEqual(wrong, []);
-      console.log(`ok   ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
-    } catch (error) {
-      const said = await page.evaluate(() => globalThis.said?.slice(-25) ?? []);
-      console.log([`FAIL ${name}: ${error.stack}`, 'The page said:', ...said, ...wrong.splice(0), ...unanswered.slice(-5)].join('\n'));
-      return false;
-    }
+async function runSuites() {
+  for (let suite; (suite = waiting.shift());) {
+    const began = Date.now(), child = spawn(process.execPath, [`${import.meta.dirname}/suite.mjs`, suite], { stdio: ['ignore', 'pipe', 'inherit'] });
+    readline.createInterface(child.stdout).on('line', line => console.log(`${suite}: ${line}`));
+    const [code] = await once(child, 'close');
+    console.log(`${suite} ${code === 0 ? 'passed' : 'FAILED'} after ${Math.round((Date.now() - began) / 1000)} s`);
+    if (code !== 0) process.exitCode = 1;
   }
-  return true;
 }
 
-let failed = false;
-for (const suite of suites) {
-  const { steps, stop } = await import(`./${suite}.mjs`);
-  if (!await runSteps(steps)) {
-    failed = true;
-    await snap(`failed-${suite}`);
-  }
-  await page.goto('about:blank');
-  await stop();
-}
-await browser.close();
-process.exit(failed ? 1 : 0);
+await Promise.all(Array.from({ length: parallel }, runSuites));
