@@ -53,7 +53,7 @@ function changeText(e, moment) {
     case 'moveChunk.from': {
       if (e.text) return d.note === 'success' ? [e.text, 'migration'] : [e.text, !e.min ? 'request rejected' : d.steppedDown ? 'migration interrupted' : 'migration aborted', true];
       const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
-      const took = duration(all) + heldText(moment, 'migration', e), scope = moment.attempts[chunkOf(e)] > 1 ? ' Both times cover only the last attempt.' : '';
+      const scope = moment.attempts[chunkOf(e)] > 1 ? ' Both times cover only the last attempt.' : '', took = duration(all) + (scope ? '' : heldText(moment, 'migration', e));
       return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${took}. Writes were blocked for ${duration(steps[4] + steps[5])}.${scope}`, 'migration'];
     }
     case 'moveChunk.recovered': return [e.text, 'migration recovered'];

@@ -88,10 +88,11 @@ export function absencesText(e) {
 }
 
 /** @param {Details} e @returns {Passage} */
-export const suspicionPassage = e => [
-  'The members exchange messages',
-  textOf(claimsIn(e, e.heard, e.end).filter(c => c.step && c.step !== 'write' && c.kind !== 'absent')),
-];
+export function suspicionPassage(e) {
+  const steps = claimsIn(e, e.heard, e.end).filter(c => c.step && c.step !== 'write' && c.kind !== 'absent');
+  const hasWinner = steps.some(c => c.kind === 'following' && c.values.term > (e.old?.term ?? Infinity));
+  return [hasWinner ? 'The records of the winner are missing' : 'The members exchange messages', textOf(steps)];
+}
 
 /**
  * Returns the values that the demonstration of a rollback has read.
@@ -139,6 +140,7 @@ export function passagesOf(e, requests) {
       says: [
         noticeTitle,
         joined(textOf([...of('notice'), ...early]), readsText(requests, 'local', 'majority')) ||
+          (e.claim.values.cause === 'no primary' && e.claim.detail?.split(/(?<=\.) /)[0]) ||
           'No record shows who noticed it.',
       ],
       note: noticeLesson,
@@ -171,7 +173,10 @@ export function passagesOf(e, requests) {
       note: lessons.resume,
     },
     {
-      says: ['The former primary', textOf(returned) || 'No record shows that it follows the winner.'],
+      says: [
+        'The former primary',
+        textOf(returned) || (old ? 'No record shows that it follows the winner.' : 'The winner’s records name none.'),
+      ],
       note: lessons.return,
     },
   ];

@@ -177,7 +177,7 @@ export function storiesOf(recording) {
       id,
       t: heard,
       end,
-      mark: isFirst ? 'first election' : kind === 'failover' ? `failover to ${claim.values.name}` : kind,
+      mark: kind === 'failover' ? `${e.old ? 'failover to' : 'election of'} ${claim.values.name}` : kind,
       minor: isFirst || kind === 'suspicion',
       headline: /** @type {Story['headline']} */ ([
         when + what,

@@ -42,7 +42,7 @@ test('the checks find overlapping labels and backward arrows', () => {
 
 test('each sentence about a member is the text of a claim', () => {
   for (const name of ['three-members', 'plain-set', 'seven-members']) {
-    const events = eventsOf(name), known = claimsIn(events).map(c => c.text).join(' ');
+    const events = eventsOf(name), known = claimsIn(events).flatMap(c => [c.text, c.detail]).join(' ');
     const sentences = storiesIn(events).flatMap(story => textOf(story).replace(/^Earlier, at \S+ /, '').split(/\.? *\n|\. /)).filter(text => /\d/.test(text.replace('w: 1', '')));
     assert.deepEqual(sentences.filter(text => !known.includes(text)), [], name);
     assert.ok(sentences.length > 10);
