@@ -290,6 +290,7 @@ static uint64_t history_version(const struct evidence *e, const char *set) {
     const struct daemon_state *d = e->daemons[i];
     const struct records *records = map_gets(e->records, d->id);
     if (d->is_router || d->set == set) version += (records ? records->added : 0) + (uint64_t)(d->elected_ms + d->term);
+    if (d->set == set && is_failure(d->state)) version += (uint64_t)d->received_ms;
   }
   return version;
 }

@@ -299,10 +299,11 @@ static const struct record *find_absence(const struct records *all, const char *
   return absence;
 }
 
-// Returns true if the member is known to have returned, but the record of its return is missing or precedes the outage.
+// Returns true unless a later record or the member's present state shows that the absence has lasted into the outage.
 static bool may_have_returned(const struct records *all, const struct record *absence, const struct daemon_state *d,
                               double began_ms) {
-  bool has_end = is_failure(d->state) || !strcmp(d->state, "stopping");
+  bool is_current = !d->outdated && (!is(absence, "probe") || (double)d->received_ms >= began_ms);
+  bool has_end = is_current && (is_failure(d->state) || !strcmp(d->state, "stopping"));
   for (const struct record *r = all->items; r < all->items + all->n; r++) {
     if (r->time_ms <= absence->time_ms) continue;
     bool is_active = is(r, "started") || is(r, "stood_still") || is(r, "following") || is(r, "caught_up");
