@@ -244,7 +244,7 @@ export const steps = {
   'a shard drains': async () => {
     await admin({ removeShard: 'sh2' });
     await says('#names', 'draining');
-    await sees('sh2 is draining');
+    await sees('The drain of sh2 cannot finish');
   },
   'the router is lost': async () => {
     await cluster.stop();
