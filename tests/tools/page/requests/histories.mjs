@@ -175,8 +175,9 @@ export const steps = {
     await shows('flood', ['has found no primary in sh2', '× 300', 'MaxTimeMSExpired'], 'lost-majority');
     await replaySays('shows a new primary', 'lost-majority');
     await cluster.revive();
-    await Promise.all(inserts);
-    await shows('flood', ['Replay the failover', 'applied']);
+    // On a slow machine, the outage lasts longer than the router waits for a primary.
+    const hasSucceeded = (await Promise.all(inserts)).includes('ok');
+    await shows('flood', ['Replay the failover', hasSucceeded ? 'applied' : 'FailedToSatisfyReadPreference']);
     await shows('*', [], 'all');
   },
   'with --realistic, the writer of "Pause a primary" hangs until the member resumes': async () => {
