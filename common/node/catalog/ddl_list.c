@@ -79,6 +79,20 @@ static bool list_one(void *ctx, struct collection *c) {
   return true;
 }
 
+// Drivers and tools ask for one name at a time, which must not cost a pass over all collections.
+static void list_stored(struct collections *l, const bson_t *filter) {
+  struct store *s = request_node(l->r)->store;
+  const char *name = filter ? doc_str(filter, "name", NULL) : NULL;
+  if (!name) {
+    store_each_collection(s, list_one, l);
+    return;
+  }
+  const char *ns = arena_printf(l->r->op->arena, "%s.%s", l->r->db, name);
+  struct collection *c = store_collection(s, ns);
+  if (!c) c = store_view(s, ns);
+  if (c) (void)list_one(l, c);
+}
+
 static void list_virtual(void *ctx, const bson_t *doc) {
   struct collections *l = ctx;
   const bson_t *shown = doc;
@@ -123,7 +137,7 @@ bool list_collections_run(struct request *r, bson_t *reply, struct error *err) {
   struct access *access;
   if (!node_enter(r, a, ns, false, &access, err)) return false; // it is the primary shard that knows all of them
   l.docs = arena_bson(a);
-  store_each_collection(request_node(r)->store, list_one, &l);
+  list_stored(&l, filter);
   virtual_list(request_node(r), a, r->db, list_virtual, &l);
   if (l.filter && !filter_listed(&l, err)) return false;
   struct cursor *c = cursor_new(r, ns);

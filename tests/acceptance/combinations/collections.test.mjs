@@ -439,3 +439,13 @@ test('status commands report targeting, cursors, monitors and two-phase commits'
   assert.equal((await admin.command({ connPoolStats: 1 })).replicaSets.sh2.hosts[0].ismaster, true);
   assert.deepEqual(Object.keys((await db.command({ collStats: 'c' })).indexDetails), ['_id_', 'k_1']);
 });
+
+test('listCollections looks a name up with the same result as a pass over all collections', async () => {
+  const db = await database(), list = filter => db.listCollections(filter).toArray();
+  await db.createCollection('c');
+  await db.createCollection('view', { viewOn: 'c', pipeline: [] });
+  await db.createCollection('series', { timeseries: { timeField: 't' } });
+  for (const name of ['c', 'view', 'series', 'system.views', 'system.buckets.series', 'missing', '', 'c\0', /e/, 1])
+    assert.deepEqual(await list({ name }), await list({ $and: [{ name }] }));
+  assert.deepEqual(await list({ name: 'c', type: 'view' }), []);
+});
