@@ -113,7 +113,7 @@ const cases = {
     const sessions = range(scaled(5000), () => client.startSession());
     for (let i = 0; i < sessions.length; i += 50)
       await Promise.all(sessions.slice(i, i + 50).map(session => db.command({ find: 'c', batchSize: 1 }, { session })));
-    await client.db('admin').aggregate([{ $currentOp: { idleCursors: true, idleSessions: true } }]).toArray();
+    await client.db('admin').aggregate([{ $currentOp: { idleCursors: true, idleSessions: true } }]).toArray().catch(error => /exceed 16 MB/.test(error.message) || Promise.reject(error));
     await admin({ endSessions: range(10000, () => ({ id: new UUID() })) });
     await admin({ killSessions: sessions.slice(0, sessions.length / 2).map(session => session.id) });
     await admin({ refreshLogicalSessionCacheNow: 1 }).catch(() => {});
