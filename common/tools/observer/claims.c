@@ -143,6 +143,11 @@ static void add_rollback(struct derivation *x, const struct daemon_state *d, con
     files = join_sentences(x->a, files, claim_phrase(x->a, "rollback", "file", &file));
   PUT(c, "_files", files);
   PUT(c, "_error", "error");
+  // The member's wall clock can differ from the observer's, so the time of a record is better.
+  const struct records *all = map_gets(x->e->records, d->id);
+  for (size_t i = 0; all && i < all->n; i++)
+    if (is(all->items[i].kind, "rolled_back") && doc_i64(all->items[i].fields, "id", 0) == doc_i64(rollback, "id", -1))
+      at_ms = (int64_t)all->items[i].time_ms;
   c->when.latest_ms = BSON_MIN(at_ms, d->received_ms);
 }
 
