@@ -264,7 +264,7 @@ export const steps = {
     await sees('10,000 chunks on 20 shards');
     [other] = await Promise.all([cluster.addRouter(), cluster.addRouter()]);
     await counts('#names .router-row', 3);
-    await page.locator('#names .router-row', { hasText: 'no routing table' }).nth(1).waitFor(); // being looked at loads none
+    await page.locator('#names .router-row', { hasText: 'version 20|10001' }).nth(1).waitFor(); // a router loads the tables when it starts
   },
   'another router’s map gets old, and new': async () => {
     const find = client => client.db('shop').collection('orders').findOne({ customerId: 7777000 });
@@ -274,7 +274,7 @@ export const steps = {
       cluster.client.db('admin').command({ moveChunk: 'shop.orders', find: { customerId: 7777000 }, to: 'sh2' }).then(() => find(cluster.client)),
     ]);
     await says('#why', 'All members are healthy');
-    await counts('#names .router-row .bad', 1);
+    await counts('#names .router-row .bad', 2);
     await press('Dark');
     await snap('twenty-shards');
     await page.locator('#space').evaluate(space => {
@@ -283,7 +283,7 @@ export const steps = {
     });
     await snap('zoomed');
     await find(other);
-    await counts('#names .router-row .bad', 0);
+    await counts('#names .router-row .bad', 1);
   },
   'the config servers are gone': async () => {
     await order('.member[data-member=cfg]', 'Kill');
