@@ -1,7 +1,6 @@
 #include "common/tools/live_view/insert_report.h"
 
 #include "common/base/clock.h"
-#include "common/bson/doc.h"
 #include "common/tools/observer/history_events.h"
 
 static int64_t duration_us(const struct timed_insert *insert) {

@@ -98,9 +98,8 @@ bool stage_inject(struct operation *op, const struct stage *s, const char *actio
   bool kills = !strcmp(action, "kill");
   if ((kills || !strcmp(action, "pause")) && !stage_is_launched(s, d))
     return halt_directly(op, s, kills, d, for_ms, err);
-  bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "shardletFault", BCON_UTF8(action), "what", BCON_UTF8(stage_target(s, d)), "for",
-              BCON_INT64(for_ms));
+  bson_t *command = ARENA_BCON(op->arena, "shardletFault", BCON_UTF8(action), "what", BCON_UTF8(stage_target(s, d)),
+                               "for", BCON_INT64(for_ms));
   if (options) (void)bson_concat(command, options);
   return s->run_fault(op, s->ctx, d, command, err);
 }

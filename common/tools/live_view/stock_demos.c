@@ -1,7 +1,6 @@
 #include "common/tools/live_view/stock_demos.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
@@ -79,8 +78,7 @@ static bool write_stock(struct operation *op, const struct trial *t, const char 
     BSON_APPEND_UTF8(concern, "w", "majority");
   else
     BSON_APPEND_INT32(concern, "w", 1);
-  bson_t *fields = arena_bson(op->arena);
-  (void)bson_concat(fields, concern);
+  bson_t *fields = doc_clone(op->arena, concern);
   BSON_APPEND_INT32(concern, "wtimeout", REQUEST_MS);
   // The time makes every write change the document, even if an earlier run has left the same stock.
   BCON_APPEND(body, "update", "stock", "updates", "[", "{", "q", "{", "_id", STOCK_ID, "}", "u", "{", "stock",
@@ -129,8 +127,7 @@ static bool await_stock(struct operation *op, const struct trial *t, const char 
 
 // A secondary keeps a lag that the user has set.
 static bool lag_secondaries(struct operation *op, const struct trial *t, struct error *err) {
-  bson_t *options = arena_bson(op->arena);
-  BSON_APPEND_INT32(options, "duration", LAG_MS);
+  bson_t *options = doc_of_int32(op->arena, "duration", LAG_MS);
   for (size_t i = 0; i < t->others.n; i++) {
     const struct daemon_state *d = t->others.items[i]->source;
     if (!daemon_is(t->others.items[i], "secondary") || doc_has(d->faults, "lagMs")) continue;

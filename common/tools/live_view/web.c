@@ -263,8 +263,8 @@ static void forget_page(void *cls) {
 static void write_hello(struct page *p) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const struct web_owner *owner = &p->web->owner;
-  bson_t *hello = arena_bson(a);
-  BCON_APPEND(hello, "version", BCON_UTF8(shardlet_own_version), "container", BCON_BOOL(runs_in_container()));
+  bson_t *hello =
+      ARENA_BCON(a, "version", BCON_UTF8(shardlet_own_version), "container", BCON_BOOL(runs_in_container()));
   if (runs_in_pod()) BSON_APPEND_UTF8(hello, "kubectl", kubectl_command(a));
   if (runs_in_container() || launcher_there()) BSON_APPEND_UTF8(hello, "command", user_command(a, "{words}"));
   BSON_APPEND_UTF8(hello, "compose", user_compose_command(a));

@@ -226,8 +226,7 @@ static void begin(struct claim_log *l, struct generation *g, struct claim *c, co
   // The launcher has recorded the same fault twice, so the process has run in between.
   if (before && before->kind == c->kind && claim_rules[c->kind].ending == ENDS_WITH_STATE && before->when.earliest_ms &&
       c->when.earliest_ms) {
-    bson_t *changes = arena_bson(g->arena);
-    BSON_APPEND_UTF8(changes, "state", c->witness->is_router ? "router" : "starting");
+    bson_t *changes = doc_of_str(g->arena, "state", c->witness->is_router ? "router" : "starting");
     struct claim *end = end_of(g->arena, l->evidence, before, CLAIM_ENDED, changes);
     end->when.earliest_ms = 0;
     enqueue(l, end);

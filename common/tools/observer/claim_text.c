@@ -162,8 +162,7 @@ const char *claim_full_text(struct arena *a, const struct claim *c) {
 bson_t *claim_fields(struct arena *a, const struct claim *c) {
   const char *json = c->state == CLAIM_HOLDS ? NULL : claim_rules[c->kind].end_values;
   bson_t *fields = arena_bson(a), *changes = json ? bson_new_from_json((const uint8_t *)json, -1, NULL) : bson_new();
-  bson_iter_t it;
-  for (bool valid = bson_iter_init(&it, fields_override(a, c->values, changes)); valid && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(fields_override(a, c->values, changes)); bson_iter_next(&it);)
     if (*bson_iter_key(&it) != '_') doc_append_iter(fields, NULL, &it);
   if (c->state == CLAIM_UNKNOWN) BSON_APPEND_BOOL(fields, "unknown", true);
   bson_destroy(changes);
@@ -194,10 +193,8 @@ const bson_t *claim_json(struct arena *a, const struct claim *c) {
 }
 
 static const bson_t *without_list(struct arena *a, const struct claim *c) {
-  bson_t *rest = arena_bson(a);
-  bson_copy_to_excluding_noinit(c->values, rest, claim_rules[c->kind].merges, "_witness",
-                                c->state == CLAIM_HOLDS ? NULL : "_detached", NULL);
-  return rest;
+  return DOC_WITHOUT(a, c->values, claim_rules[c->kind].merges, "_witness",
+                     c->state == CLAIM_HOLDS ? NULL : "_detached");
 }
 
 // Inserts the name of `c` into the sorted names of `first`, if the claims differ in nothing else.

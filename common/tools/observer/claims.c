@@ -1,7 +1,6 @@
 // Derives the claims about the present (claims.h).
 #include "common/tools/observer/claims.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/service/faults/holds.h"
@@ -31,9 +30,7 @@ static bool is(const char *text, const char *wanted) {
 }
 
 static bson_t *array_of(const struct derivation *x, const char *name) {
-  bson_t *array = arena_bson(x->a);
-  BSON_APPEND_UTF8(array, "0", name);
-  return array;
+  return doc_of_str(x->a, "0", name);
 }
 
 static const char *observer_name(const struct evidence *e) {
@@ -303,9 +300,8 @@ static const char *vacancy_cause(const struct set_health *h) {
 static const char *obstacles_text(struct arena *a, const struct daemon_list *members, const char *key) {
   const char *text = NULL;
   for (size_t i = 0; i < members->n; i++) {
-    bson_t *values = arena_bson(a);
-    BCON_APPEND(values, "name", BCON_UTF8(members->items[i]->name), "reason",
-                BCON_UTF8(members->items[i]->member.ineligible));
+    bson_t *values = ARENA_BCON(a, "name", BCON_UTF8(members->items[i]->name), "reason",
+                                BCON_UTF8(members->items[i]->member.ineligible));
     text = join_sentences(a, text, claim_phrase(a, "obstacle", key, values));
   }
   return text;

@@ -273,10 +273,10 @@ static const char *put_votes(struct search *s, const struct election_records *x,
   for (size_t i = 0; (step = next_step(s, x, CLAIM_REFUSAL, &i));) {
     // After a cut, a voter also answers the delayed requests of earlier elections.
     if (doc_i64(step->values, "forTerm", 0) <= doc_i64(c->values, "formerTerm", 0)) continue;
-    bson_t *row = arena_bson(s->a);
-    BCON_APPEND(row, "name", BCON_UTF8(step->witness->name), "candidate", BCON_UTF8(doc_str(step->values, "peer", "")),
-                "preVote", BCON_BOOL(doc_has(step->values, "preVote")), "reason",
-                BCON_UTF8(doc_str(step->values, "reason", "")));
+    bson_t *row =
+        ARENA_BCON(s->a, "name", BCON_UTF8(step->witness->name), "candidate",
+                   BCON_UTF8(doc_str(step->values, "peer", "")), "preVote", BCON_BOOL(doc_has(step->values, "preVote")),
+                   "reason", BCON_UTF8(doc_str(step->values, "reason", "")));
     bson_array_add(&rows, row);
     if (rows.n <= MAX_NAMED_REFUSALS) text = join_sentences(s->a, text, claim_text(s->a, step));
   }

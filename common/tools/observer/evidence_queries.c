@@ -56,8 +56,7 @@ static void add_timers(struct arena *a, const struct evidence *e, const bson_t *
   r.valid = bson_iter_init(&r.it, array);
   for (bson_t timer; array_next_doc(&r, &timer);) {
     const char *from = doc_str(&timer, "from", NULL); // A daemon knows its peers only by their ids.
-    bson_t *named = arena_bson(a);
-    bson_copy_to_excluding_noinit(&timer, named, "from", NULL);
+    bson_t *named = DOC_WITHOUT(a, &timer, "from");
     if (from) BCON_APPEND(named, "from", BCON_UTF8(evidence_name(e, from, from)));
     bson_array_add(timers, named);
   }

@@ -53,10 +53,9 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
 
 bson_t *fields_override(struct arena *a, const bson_t *doc, const bson_t *changes) {
   bson_t *result = arena_bson(a);
-  bson_iter_t it;
-  for (bool valid = bson_iter_init(&it, doc); valid && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);)
     if (!doc_has(changes, bson_iter_key(&it))) doc_append_iter(result, NULL, &it);
-  for (bool valid = bson_iter_init(&it, changes); valid && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(changes); bson_iter_next(&it);)
     if (!BSON_ITER_HOLDS_NULL(&it)) doc_append_iter(result, NULL, &it);
   return result;
 }

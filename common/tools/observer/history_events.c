@@ -45,14 +45,14 @@ static void narrow_bounds(struct history_cursor *c, const bson_t *reply, struct 
 }
 
 static void append_records(struct history_cursor *cursor, const bson_t *reply, double offset_ms, bson_t *event) {
-  bson_t record, copy;
+  bson_t record;
   struct bson_array list = BSON_ARRAY_BEGIN(event, "records");
   for (struct array_reader all = array_at(reply, "records"); array_next_doc(&all, &record);) {
     cursor->after = doc_i64(&record, "n", 0);
-    bson_array_begin_doc(&list, &copy);
-    (void)bson_concat(&copy, &record);
-    BSON_APPEND_DOUBLE(&copy, "time", doc_double(&record, "mono", 0) + offset_ms);
-    bson_array_end_doc(&list, &copy);
+    bson_t *copy = BSON_ARRAY_BEGIN_DOC(&list);
+    (void)bson_concat(copy, &record);
+    BSON_APPEND_DOUBLE(copy, "time", doc_double(&record, "mono", 0) + offset_ms);
+    bson_array_end_doc(&list, copy);
   }
   bson_array_end(event, &list);
 }

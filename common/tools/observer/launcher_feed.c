@@ -6,9 +6,8 @@
 enum { REPLY_MS = 4000 };
 
 const bson_t *launcher_feed_ask(struct operation *op, const char *path, const bson_t *cursor) {
-  bson_t *request = arena_bson(op->arena);
-  BCON_APPEND(request, "do", "processes", "run", BCON_UTF8(doc_str(cursor, "run", "")), "after",
-              BCON_INT64(doc_i64(cursor, "after", 0)));
+  bson_t *request = ARENA_BCON(op->arena, "do", "processes", "run", BCON_UTF8(doc_str(cursor, "run", "")), "after",
+                               BCON_INT64(doc_i64(cursor, "after", 0)));
   char *json = bson_as_relaxed_extended_json(request, NULL);
   const bson_t *reply = json ? launcher_ask_at(op, path, json, REPLY_MS) : NULL;
   bson_free(json);

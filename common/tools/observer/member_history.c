@@ -30,10 +30,8 @@ static bool is_due(const struct member_watch *m, int64_t now_ms) {
 }
 
 static bson_t *event_new(struct arena *a, const struct member_watch *m, const bson_t *state) {
-  bson_t *event = arena_bson(a);
-  BCON_APPEND(event, "set", BCON_UTF8(m->set), "host", BCON_UTF8(m->host), "name", BCON_UTF8(m->name), "state",
-              BCON_DOCUMENT(state));
-  return event;
+  return ARENA_BCON(a, "set", BCON_UTF8(m->set), "host", BCON_UTF8(m->host), "name", BCON_UTF8(m->name), "state",
+                    BCON_DOCUMENT(state));
 }
 
 static void publish_log(struct arena *a, struct member_watch *m, const bson_t *state, double time_ms) {
@@ -50,8 +48,7 @@ static void publish_log(struct arena *a, struct member_watch *m, const bson_t *s
 // member for one that has exited.
 static const bson_t *ask(struct operation *op, struct member_watch *m) {
   const struct observer *o = m->list->observer;
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "_shardletHistory", 1);
+  bson_t *body = doc_of_int32(op->arena, "_shardletHistory", 1);
   history_append_request(&m->history.cursor, body);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply = NULL;

@@ -107,9 +107,8 @@ static void drop_ended(struct member_list *l) {
 }
 
 void member_list_update(struct arena *a, struct member_list *l, const bson_t *sets) {
-  bson_iter_t it;
   for (struct member_watch *m = l->first; m; m = m->next) m->wanted = false;
-  for (bool valid = bson_iter_init(&it, sets); valid && bson_iter_next(&it);)
+  for (bson_iter_t it = doc_iter(sets); bson_iter_next(&it);)
     want_set(a, l, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
   drop_ended(l);
 }

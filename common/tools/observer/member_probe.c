@@ -224,9 +224,8 @@ bool member_is_in_transition(struct member_watch *m) {
 
 void member_publish(struct arena *a, struct member_watch *m) {
   const char *seen = m->replies ? NULL : role_seen_by_peers(m);
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "set", BCON_UTF8(m->set), "name", BCON_UTF8(m->name), "host", BCON_UTF8(m->host), "local",
-              BCON_BOOL(is_local(m->list->observer, m->host)), "role", BCON_UTF8(m->role));
+  bson_t *fields = ARENA_BCON(a, "set", BCON_UTF8(m->set), "name", BCON_UTF8(m->name), "host", BCON_UTF8(m->host),
+                              "local", BCON_BOOL(is_local(m->list->observer, m->host)), "role", BCON_UTF8(m->role));
   if (strcmp(m->set, m->replica_set) != 0) BSON_APPEND_UTF8(fields, "replicaSet", m->replica_set);
   append_configuration(m, fields);
   BSON_APPEND_INT64(fields, "lag", m->replies ? m->lag_seconds : 0);

@@ -1,7 +1,6 @@
 #include "common/tools/observer/observer.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
@@ -19,9 +18,7 @@ const bson_t *observer_probe(struct operation *op, const struct observer *o, con
 }
 
 bson_t *probe_command(struct arena *a, const char *name) {
-  bson_t *body = arena_bson(a);
-  BSON_APPEND_INT32(body, name, 1);
-  return body;
+  return doc_of_int32(a, name, 1);
 }
 
 struct span observer_span_since(int64_t sent_us) {
@@ -83,8 +80,7 @@ void observer_publish_claims(struct observer *o) {
   if (!o->log || !claim_log_current(o->log)) return;
   struct claims changes = claim_log_take(o->log, a, loop_now_ms(o->loop));
   const char *summary = summary_text(a, o->evidence);
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "now", BCON_ARRAY(json_array(a, claims_merge(a, claim_log_current(o->log), IN_ROW))));
+  bson_t *fields = ARENA_BCON(a, "now", BCON_ARRAY(json_array(a, claims_merge(a, claim_log_current(o->log), IN_ROW))));
   if (summary) BSON_APPEND_UTF8(fields, "summary", summary);
   if (!is_news(o, fields, &o->claims) && !changes.n) return;
   BCON_APPEND(fields, "changes", BCON_ARRAY(json_array(a, changes)));

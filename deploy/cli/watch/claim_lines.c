@@ -18,9 +18,8 @@ static void print_overview(struct arena *a, const struct claim_lines *l) {
   }
   const char *names = primaries.n ? list_text(a, primaries.bson) : "none", *set = e->daemons[0]->set;
   const char *mode = roster_mode(evidence_roster(a, e, NULL));
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "shards", BCON_INT64(shards), "routers", BCON_INT64(routers), "primaries",
-              BCON_ARRAY(primaries.bson), "mode", BCON_UTF8(mode));
+  bson_t *fields = ARENA_BCON(a, "shards", BCON_INT64(shards), "routers", BCON_INT64(routers), "primaries",
+                              BCON_ARRAY(primaries.bson), "mode", BCON_UTF8(mode));
   if (e->observer) {
     output_event(l->out, "cluster", fields, "%s and %s, in %s mode. Primaries: %s.", text_count(a, shards, "shard"),
                  text_count(a, routers, "router"), mode, names);

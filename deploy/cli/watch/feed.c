@@ -97,8 +97,8 @@ static void take_reply(struct feed *f, const bson_t *reply, int64_t sent_ms) {
 
 bool feed_poll(struct operation *op, struct feed *f, struct error *err) {
   if (f->plain) return true;
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "shardletWatch", BCON_INT32(1), "started", BCON_INT64(f->started), "next", BCON_INT64(f->next));
+  bson_t *body = ARENA_BCON(op->arena, "shardletWatch", BCON_INT32(1), "started", BCON_INT64(f->started), "next",
+                            BCON_INT64(f->next));
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = FEED_REPLY_MS};
   const bson_t *reply;
   int64_t sent_ms = clock_wall_ms();
@@ -129,8 +129,7 @@ static bool explain(const struct feed *f, const char *host, struct error *err) {
 // network, the address of such a router can belong to another cluster.
 static bool try_router(struct operation *op, struct feed *f, const char *host, const char *expected,
                        struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "shardletWatch", 1);
+  bson_t *body = doc_of_int32(op->arena, "shardletWatch", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = f->host ? FEED_REPLY_MS : FIRST_REPLY_MS};
   if (f->hurries) command.timeout_ms = HURRIED_REPLY_MS;
   const bson_t *reply;

@@ -6,7 +6,6 @@
 #include "common/bson/doc.h"
 #include "common/tools/observer/incident_text.h"
 #include "deploy/cli/chunks/report.h"
-#include "deploy/cli/text.h"
 
 // Another router repeats recent incidents. Those that precede the oldest remembered one count as repeated.
 static bool is_new(struct incidents *x, const char *identity, int64_t time_ms) {
@@ -93,9 +92,8 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
   const char *ns = doc_str(event, "ns", ""), *from = doc_str(details, "from", ""), *to = doc_str(details, "to", "");
   const char *range = moved_range_text(a, event, details);
   bool ok = !strcmp(doc_str(details, "note", ""), "success");
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "ns", BCON_UTF8(ns), "range", BCON_UTF8(short_range_text(a, event)), "from", BCON_UTF8(from),
-              "to", BCON_UTF8(to), "ok", BCON_BOOL(ok));
+  bson_t *fields = ARENA_BCON(a, "ns", BCON_UTF8(ns), "range", BCON_UTF8(short_range_text(a, event)), "from",
+                              BCON_UTF8(from), "to", BCON_UTF8(to), "ok", BCON_BOOL(ok));
   if (doc_bool(details, "steppedDown", false)) BSON_APPEND_BOOL(fields, "steppedDown", true);
   int64_t blocked_ms = doc_i64(details, "step 5 of 6", 0) + doc_i64(details, "step 6 of 6", 0);
   struct attempts *attempts = attempts_of(x, a, event);
@@ -143,15 +141,13 @@ static void report_change(struct incidents *x, struct arena *a, const bson_t *ev
   if (!strcmp(what, "moveChunk.from")) report_migration(x, a, event, details);
   const char *text = catalog_text(a, event, details);
   if (!text || (x->own_database && !strncmp(ns, x->own_database, strlen(x->own_database)))) return;
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "ns", BCON_UTF8(ns), "what", BCON_UTF8(what));
+  bson_t *fields = ARENA_BCON(a, "ns", BCON_UTF8(ns), "what", BCON_UTF8(what));
   output_event(&x->dated, "catalog", fields, "%s", text);
 }
 
 static void report_chaos(const struct incidents *x, struct arena *a, const bson_t *event) {
   const char *action = doc_str(event, "action", ""), *target = doc_str(event, "target", "");
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "action", BCON_UTF8(action), "target", BCON_UTF8(target));
+  bson_t *fields = ARENA_BCON(a, "action", BCON_UTF8(action), "target", BCON_UTF8(target));
   output_event(&x->dated, "chaos", fields, "The fault '%s' was injected on %s.", action, target);
 }
 

@@ -28,8 +28,7 @@ struct config_servers {
 };
 
 static bool is_cut_off(struct operation *op, const char *host) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "_shardletFaults", 1);
+  bson_t *body = doc_of_int32(op->arena, "_shardletFaults", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply;
   struct error ignored;
@@ -38,8 +37,7 @@ static bool is_cut_off(struct operation *op, const char *host) {
 
 static void probe(struct operation *op, size_t i, void *ctx) {
   struct config_servers *c = ctx;
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "hello", 1);
+  bson_t *body = doc_of_int32(op->arena, "hello", 1);
   cluster_id_append(body);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply;

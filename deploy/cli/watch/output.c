@@ -76,8 +76,7 @@ void output_paragraph(const char *clock, const char *text) {
 
 static void print_json(struct arena *a, const struct output *out, const char *event, const bson_t *fields,
                        const char *text) {
-  bson_t *doc = arena_bson(a);
-  BCON_APPEND(doc, "at", BCON_INT64(out->at_ms ? out->at_ms : clock_wall_ms()), "event", BCON_UTF8(event));
+  bson_t *doc = ARENA_BCON(a, "at", BCON_INT64(out->at_ms ? out->at_ms : clock_wall_ms()), "event", BCON_UTF8(event));
   if (out->at_ms) BSON_APPEND_INT64(doc, "reportedAt", clock_wall_ms());
   if (fields) (void)bson_concat(doc, fields);
   BSON_APPEND_UTF8(doc, "text", text);

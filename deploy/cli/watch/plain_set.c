@@ -85,8 +85,7 @@ static bool call_member(struct operation *op, void *set, const char *id, bool is
   // A member without data has no users either. hello needs no login, and it shows that the configuration is missing.
   const bson_t *hello = ask(op, s, address, "hello", command->timeout_ms, &ignored);
   if (!hello || !doc_bool(hello, "isreplicaset", false)) return false;
-  bson_t *status = arena_bson(op->arena);
-  BCON_APPEND(status, "ok", BCON_DOUBLE(0), "code", BCON_INT32(ERR_NotYetInitialized));
+  bson_t *status = ARENA_BCON(op->arena, "ok", BCON_DOUBLE(0), "code", BCON_INT32(ERR_NotYetInitialized));
   *reply = status;
   return error_set(err, ERR_NotYetInitialized, "%s has no replica set configuration", id);
 }
@@ -111,8 +110,7 @@ void plain_set_skip_launcher(struct plain_set *s) {
 }
 
 static void update_members(struct arena *a, struct plain_set *s, const char *hosts) {
-  bson_t *sets = arena_bson(a);
-  BCON_APPEND(sets, s->name, BCON_UTF8(arena_printf(a, "%s/%s", s->name, hosts)));
+  bson_t *sets = ARENA_BCON(a, s->name, BCON_UTF8(arena_printf(a, "%s/%s", s->name, hosts)));
   member_list_update(a, &s->members, sets);
   if (member_list_is_published(&s->members)) member_list_publish(a, &s->members);
 }

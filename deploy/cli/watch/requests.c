@@ -43,8 +43,7 @@ static bool call_router(struct operation *op, void *fetcher, const char *id, boo
   struct request_fetcher *x = fetcher;
   const struct feed *f = x->feed;
   if (!strcmp(id, f->router)) return connections_call(op, &x->connections, f->host, command, reply, err);
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "_shardletRequestsOf", BCON_UTF8(id), "request", BCON_DOCUMENT(command->body));
+  bson_t *body = ARENA_BCON(op->arena, "_shardletRequestsOf", BCON_UTF8(id), "request", BCON_DOCUMENT(command->body));
   struct remote_command relayed = {.db = "admin", .body = body, .timeout_ms = command->timeout_ms};
   return connections_call(op, &x->connections, f->host, &relayed, reply, err);
 }
@@ -316,14 +315,12 @@ static void print_events(struct arena *a, const struct output *out, struct stori
   for (size_t i = 0; i < shown; i++) {
     const struct story *s = list->all[i];
     struct output dated = output_dated(out, s->last_ms);
-    bson_t *fields = arena_bson(a);
-    BCON_APPEND(fields, "count", BCON_INT64(s->count), "request", BCON_DOCUMENT(s->example));
+    bson_t *fields = ARENA_BCON(a, "count", BCON_INT64(s->count), "request", BCON_DOCUMENT(s->example));
     output_event(&dated, "requests", fields, "%s%s: %s", request_subject_text(a, s->example), others_text(a, s),
                  doc_str(s->example, "text", ""));
   }
   for (size_t i = shown; i < list->n; i++) rest += list->all[i]->count;
-  bson_t *fields = arena_bson(a);
-  BSON_APPEND_INT64(fields, "count", rest);
+  bson_t *fields = ARENA_BCON(a, "count", BCON_INT64(rest));
   if (rest)
     output_event(out, "requests", fields, "%s waited or failed. Run '%s' to see them.",
                  text_count(a, rest, "more request"), user_command(a, "requests"));

@@ -86,10 +86,9 @@ static const char *observer_address(const struct status *s) {
 static const bson_t *member_row(struct arena *a, const struct status *s, const struct daemon_state *d) {
   const struct evidence *e = s->feed.evidence;
   bool is_known = d == e->observer || !evidence_is_blind(e);
-  bson_t *row = arena_bson(a);
-  BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host",
-              BCON_UTF8(d == e->observer ? observer_address(s) : d->host), "state",
-              BCON_UTF8(is_known ? d->state : "unknown"));
+  bson_t *row = ARENA_BCON(a, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host",
+                           BCON_UTF8(d == e->observer ? observer_address(s) : d->host), "state",
+                           BCON_UTF8(is_known ? d->state : "unknown"));
   if (!strcmp(d->set, CONFIG_SET)) BSON_APPEND_UTF8(row, "replicaSet", d->replica_set);
   if (!is_known) return row;
   if (d->term) BSON_APPEND_INT64(row, "term", d->term);

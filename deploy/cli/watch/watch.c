@@ -7,7 +7,6 @@
 
 #include "common/base/clock.h"
 #include "common/tools/observer/launcher_feed.h"
-#include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
@@ -169,8 +168,7 @@ static void improve_router(struct operation *op, struct watch *w) {
   if (w->writer) watch_writer_leave_router(w->writer, previous);
   if (w->stopped_ms) return;
   const char *name = evidence_name(f->evidence, f->router, f->host);
-  bson_t *fields = arena_bson(op->arena);
-  BSON_APPEND_UTF8(fields, "router", name);
+  bson_t *fields = doc_of_str(op->arena, "router", name);
   output_event(&w->out, "watch", fields, "%s. This command continues on %s.",
                fault ? fault : "Another router reaches more members", name);
 }

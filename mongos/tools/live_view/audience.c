@@ -1,5 +1,4 @@
 // Whether anybody looks, and at what: watchers go by it.
-#include <stdlib.h>
 #include <string.h>
 
 #include "mongos/tools/live_view/internal.h"

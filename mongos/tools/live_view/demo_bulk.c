@@ -19,8 +19,7 @@ static bool compare(struct operation *op, struct view *v, const char *suffix, st
 }
 
 static bool delay(struct operation *op, struct view *v, const char *shard, int ms, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "shardletDelay", BCON_UTF8(shard), "millis", BCON_INT32(ms));
+  bson_t *body = ARENA_BCON(op->arena, "shardletDelay", BCON_UTF8(shard), "millis", BCON_INT32(ms));
   return dispatch_local(v->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }
 

@@ -10,10 +10,7 @@ enum { RETRY_MS = 500, RETRIES = 120 };
 static bool run_statement(struct operation *op, struct view *v, const char *db, bson_t *body, const uint8_t session[16],
                           struct error *err) {
   const bson_t *reply;
-  bson_t lsid;
-  BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", session);
-  bson_append_document_end(body, &lsid);
+  BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   BCON_APPEND(body, "txnNumber", BCON_INT64(1), "autocommit", BCON_BOOL(false));
   const char *host = arena_printf(op->arena, "127.0.0.1:%d", server_port(v->rt->server));
   return remote_call(op, v->rt->remotes, host, &(struct remote_command){.db = db, .body = body}, &reply, err);
@@ -21,9 +18,8 @@ static bool run_statement(struct operation *op, struct view *v, const char *db, 
 
 static bool insert(struct operation *op, struct view *v, int64_t id, int customer, bool first,
                    const uint8_t session[16], struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "insert", "orders", "documents", "[", "{", "_id", BCON_INT64(id), "customerId",
-              BCON_INT32(customer), "}", "]");
+  bson_t *body = ARENA_BCON(op->arena, "insert", "orders", "documents", "[", "{", "_id", BCON_INT64(id), "customerId",
+                            BCON_INT32(customer), "}", "]");
   if (first) BSON_APPEND_BOOL(body, "startTransaction", true);
   return run_statement(op, v, VIEW_DB, body, session, err);
 }
@@ -31,8 +27,7 @@ static bool insert(struct operation *op, struct view *v, int64_t id, int custome
 // Retries while the outcome is unknown, as a driver does.
 static bool commit(struct operation *op, struct view *v, const uint8_t session[16], struct error *err) {
   for (int i = 0;; i++) {
-    bson_t *body = arena_bson(op->arena);
-    BSON_APPEND_INT32(body, "commitTransaction", 1);
+    bson_t *body = doc_of_int32(op->arena, "commitTransaction", 1);
     if (run_statement(op, v, "admin", body, session, err)) return true;
     if (i == RETRIES || !error_is_retriable(err->code) || !op_sleep(op, RETRY_MS, err)) return false;
   }

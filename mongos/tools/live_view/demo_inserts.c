@@ -24,13 +24,11 @@ static bool next_customer(struct operation *op, struct view *v, const char *coll
 // The comment makes the router report every insert with its shard, so the page's counts are exact.
 static const bson_t *insert_command(struct arena *a, const char *collection, int64_t customer,
                                     const uint8_t session[16]) {
-  bson_t *body = arena_bson(a), lsid;
+  bson_t *body = arena_bson(a);
   BCON_APPEND(body, "insert", BCON_UTF8(collection), "documents", "[", "{", "customerId", BCON_INT32((int32_t)customer),
               "}", "]", "comment", BCON_UTF8(arena_printf(a, "live view: insert %lld", (long long)customer)),
               "txnNumber", BCON_INT64(customer));
-  BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", session);
-  bson_append_document_end(body, &lsid);
+  BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   return body;
 }
 

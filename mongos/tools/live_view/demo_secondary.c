@@ -58,8 +58,7 @@ static bool check_no_faults(struct arena *a, const struct trial *t, struct error
 
 static bool inject(struct operation *op, const struct trial *t, const char *fault, const struct roster_daemon *d,
                    int64_t for_ms, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "shardletFault", BCON_UTF8(fault), "what", BCON_UTF8(d->id));
+  bson_t *body = ARENA_BCON(op->arena, "shardletFault", BCON_UTF8(fault), "what", BCON_UTF8(d->id));
   if (for_ms) BSON_APPEND_INT64(body, "for", for_ms);
   return dispatch_local(t->view->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }

@@ -11,8 +11,6 @@
 #include "common/tools/live_view/set_demos.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/demo_balancer.h"
-#include "common/tools/live_view/json.h"
-#include "mongos/tools/live_view/narration.h"
 #include "mongos/tools/live_view/replies.h"
 
 enum {
@@ -91,11 +89,9 @@ static size_t count_of(const struct owned_list *l, const char *shard) {
 // Returns false if the shard has no primary, or if it has orphans in the range. The latter also sets *has_orphans.
 static bool can_receive(struct operation *op, struct view *v, const char *shard, const struct owned *range,
                         bool *has_orphans) {
-  bson_t *body = arena_bson(op->arena), filter, cursor, batch;
+  bson_t *body = arena_bson(op->arena), cursor, batch;
   BSON_APPEND_UTF8(body, "find", "rangeDeletions");
-  BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
-  BSON_APPEND_UTF8(&filter, "nss", VIEW_ORDERS);
-  bson_append_document_end(body, &filter);
+  BCON_APPEND(body, "filter", "{", "nss", BCON_UTF8(VIEW_ORDERS), "}");
   BSON_APPEND_BOOL(body, "singleBatch", true);
   const bson_t *reply = view_ask_primary(op, v, shard, "config", body, VIEW_SILENT_MS);
   if (!reply) return false;
@@ -103,9 +99,9 @@ static bool can_receive(struct operation *op, struct view *v, const char *shard,
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
     return false;
   while (bson_iter_next(&it)) {
-    bson_t task, old, min, max;
-    iter_doc(&task, &it);
-    if (!doc_doc(&task, "range", &old) || !doc_doc(&old, "min", &min) || !doc_doc(&old, "max", &max)) return false;
+    bson_t old, min, max;
+    const bson_t *task = ITER_DOC(&it);
+    if (!doc_doc(task, "range", &old) || !doc_doc(&old, "min", &min) || !doc_doc(&old, "max", &max)) return false;
     if (key_compare(bound_key(op->arena, &min), bound_key(op->arena, range->max)) < 0 &&
         key_compare(bound_key(op->arena, range->min), bound_key(op->arena, &max)) < 0) {
       *has_orphans = true;
@@ -225,8 +221,7 @@ static bool plant_largest_orders(struct operation *op, struct view *v, struct er
 // The event "merged" has the rows that the client has received.
 static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
   const bson_t *reply;
-  bson_t *sort = arena_bson(op->arena);
-  BSON_APPEND_INT32(sort, "total", -1);
+  bson_t *sort = doc_of_int32(op->arena, "total", -1);
   if (!refresh_router(op, v, err) || !plant_largest_orders(op, v, err) ||
       !demo_command(op, v, VIEW_DB, &reply, err,
                     "{'find':'orders','filter':{'status':'open'},'sort':{'total':-1},'limit':3,'singleBatch':true,"

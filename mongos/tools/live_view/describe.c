@@ -1,8 +1,5 @@
 #include "mongos/tools/live_view/describe.h"
 
-#include <string.h>
-
-#include "common/bson/doc.h"
 #include "common/workload/shape.h"
 #include "common/tools/tracker/requests.h"
 #include "common/tools/live_view/json.h"

@@ -38,8 +38,7 @@ static bool stop_daemon(struct operation *op, const struct direct_fault *f, stru
 }
 
 static bool request_fault(struct operation *op, const struct direct_fault *f, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "shardletFault", BCON_UTF8(f->action), "what", BCON_UTF8(f->id));
+  bson_t *body = ARENA_BCON(op->arena, "shardletFault", BCON_UTF8(f->action), "what", BCON_UTF8(f->id));
   return dispatch_local(f->view->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }
 

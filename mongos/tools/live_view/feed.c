@@ -78,11 +78,11 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
   BSON_APPEND_BOOL(reply, "awaitsRefresh", cached && routing_cache_is_invalidated(rt->cache, ns));
   const char *config = replica_set_string(rt->config);
   BSON_APPEND_UTF8(reply, "config", config);
-  bson_t wanted, history;
+  bson_t wanted;
   if (doc_doc(r->body, "history", &wanted)) {
-    BSON_APPEND_DOCUMENT_BEGIN(reply, "history", &history);
-    replica_set_history_reply(&wanted, &history);
-    bson_append_document_end(reply, &history);
+    bson_t *history = DOC_BEGIN(reply, "history");
+    replica_set_history_reply(&wanted, history);
+    bson_append_document_end(reply, history);
   }
   const bson_t *rejections = rejections_after(r->op, rt, doc_i64(r->body, "after", 0));
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);

@@ -1,7 +1,6 @@
 // The launcher, when one started this router (deploy/cli/cluster/control.h): it knows which daemons were cut off or
 // paused, and can break and mend the cluster.
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/tools/observer/launcher_feed.h"

@@ -62,8 +62,7 @@ static bool add_collections_of(struct operation *op, struct view *v, const bson_
     iter_doc(&entry, &it);
     const char *ns = arena_printf(op->arena, "%s.%s", db, doc_str(&entry, "name", ""));
     const bson_t *row = tracked_row(rows, n, ns);
-    bson_t *one = arena_bson(op->arena);
-    BCON_APPEND(one, "ns", BCON_UTF8(ns), "primary", BCON_UTF8(doc_str(database, "primary", "")));
+    bson_t *one = ARENA_BCON(op->arena, "ns", BCON_UTF8(ns), "primary", BCON_UTF8(doc_str(database, "primary", "")));
     if (row && doc_bool(row, "unsplittable", false))
       BSON_APPEND_BOOL(one, "tracked", true);
     else if (row && doc_doc(row, "key", &key))

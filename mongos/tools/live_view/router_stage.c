@@ -52,8 +52,7 @@ static void suspend_writer(void *view, bool suspended) {
 static const char *own_database(struct operation *op, void *view, const char *set, struct error *err) {
   const struct view *v = view;
   const char *db = arena_printf(op->arena, VIEW_DB "_%s", set);
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "enableSharding", BCON_UTF8(db), "primaryShard", BCON_UTF8(set));
+  bson_t *body = ARENA_BCON(op->arena, "enableSharding", BCON_UTF8(db), "primaryShard", BCON_UTF8(set));
   view_deadline(op, DATABASE_MS);
   bool ok = dispatch_local(v->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
   op->deadline_ms = OPERATION_NO_DEADLINE;

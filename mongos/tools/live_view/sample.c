@@ -30,15 +30,14 @@ bool sample_insert_orders(struct operation *op, struct view *v, int64_t first, i
   BSON_APPEND_UTF8(body, "insert", "orders");
   struct bson_array documents = BSON_ARRAY_BEGIN(body, "documents");
   for (int i = 0; i < SAMPLE_BATCH; i++) {
-    bson_t order;
-    bson_array_begin_doc(&documents, &order);
-    BSON_APPEND_INT64(&order, "_id", first + i);
-    BSON_APPEND_INT32(&order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
-    BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
-    BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
-    BSON_APPEND_INT32(&order, "total", random_total());
-    BSON_APPEND_UTF8(&order, "note", note);
-    bson_array_end_doc(&documents, &order);
+    bson_t *order = BSON_ARRAY_BEGIN_DOC(&documents);
+    BSON_APPEND_INT64(order, "_id", first + i);
+    BSON_APPEND_INT32(order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
+    BSON_APPEND_UTF8(order, "status", states[random_u64() % 3]);
+    BSON_APPEND_DATE_TIME(order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
+    BSON_APPEND_INT32(order, "total", random_total());
+    BSON_APPEND_UTF8(order, "note", note);
+    bson_array_end_doc(&documents, order);
   }
   bson_array_end(body, &documents);
   BSON_APPEND_BOOL(body, "ordered", false);

@@ -19,7 +19,6 @@
 #include "mongos/tools/live_view/key_json.h"
 #include "mongos/tools/live_view/replies.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/tools/testing/testing.h"
 
 enum {
   LEGS = 32,

@@ -14,8 +14,7 @@ static bool add_shard_states(struct operation *op, struct view *v, struct buf *t
   if (!catalog_load_shards(op, v->rt->config, &shards, &n, &err)) return false;
   buf_printf(to, ",\"shards\":[");
   for (size_t i = 0; i < n; i++) {
-    bson_t *shard = arena_bson(op->arena);
-    BCON_APPEND(shard, "name", BCON_UTF8(shards[i].name), "draining", BCON_BOOL(shards[i].draining));
+    bson_t *shard = ARENA_BCON(op->arena, "name", BCON_UTF8(shards[i].name), "draining", BCON_BOOL(shards[i].draining));
     BSON_APPEND_ARRAY(shard, "zones", shards[i].tags ? shards[i].tags : arena_bson(op->arena));
     if (i) buf_add_byte(to, ',');
     json_doc(to, shard);
@@ -62,7 +61,7 @@ static bool add_zones(struct operation *op, struct view *v, struct buf *to) {
 // The change log has the phases of a resharding, but only currentOp has the new key and the progress.
 static void add_resharding(struct operation *op, struct view *v, struct buf *to) {
   const bson_t *reply;
-  bson_t rows, row;
+  bson_t rows;
   bson_iter_t it;
   struct error err;
   v->reshards = false; // a row of the change log can set it again during the call
@@ -72,9 +71,9 @@ static void add_resharding(struct operation *op, struct view *v, struct buf *to)
   if (!ok) v->reshards = true;
   if (!ok || !doc_doc(reply, "inprog", &rows) || !bson_iter_init(&it, &rows) || !bson_iter_next(&it)) return;
   v->reshards = true;
-  iter_doc(&row, &it);
+  const bson_t *row = ITER_DOC(&it);
   buf_printf(to, ",\"resharding\":");
-  json_doc(to, &row);
+  json_doc(to, row);
 }
 
 void watch_cluster(struct operation *op, struct view *v) {

@@ -316,8 +316,7 @@ static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
 
 static bool look_at_changes(struct operation *op, struct view *v, struct error *err) {
   struct map_watch *w = v->maps;
-  bson_t *newest = arena_bson(op->arena);
-  BSON_APPEND_INT32(newest, "$natural", -1);
+  bson_t *newest = doc_of_int32(op->arena, "$natural", -1);
   const bson_t **rows;
   size_t n, old = 0;
   // Nearly always nothing has happened, and one row says so.
@@ -382,8 +381,7 @@ static bool look_at_balancer(struct operation *op, struct view *v, struct error 
 static bool look_at_chunk_size(struct operation *op, struct view *v, struct error *err) {
   const bson_t **rows;
   size_t n;
-  bson_t *filter = arena_bson(op->arena);
-  BSON_APPEND_UTF8(filter, "_id", "chunksize");
+  bson_t *filter = doc_of_str(op->arena, "_id", "chunksize");
   if (!catalog_find(op, v->rt->config, "settings", filter, NULL, 1, &rows, &n, err)) return false;
   int64_t mib = n ? doc_i64(rows[0], "value", 0) : 0;
   if (mib < 1 || mib > INT32_MAX) mib = DEFAULT_CHUNK_MIB;

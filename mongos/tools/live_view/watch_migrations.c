@@ -17,8 +17,7 @@ struct donors {
 
 static void ask_donor(struct operation *op, size_t i, void *ctx) {
   struct donors *d = ctx;
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "currentOp", BCON_INT32(1), "desc", "MoveChunk");
+  bson_t *body = ARENA_BCON(op->arena, "currentOp", BCON_INT32(1), "desc", "MoveChunk");
   d->replies[i] = view_ask_primary(op, d->view, d->shards[i].name, "admin", body, VIEW_SILENT_MS);
 }
 

@@ -53,18 +53,17 @@ static void add_identity(struct buf *to, struct arena *a, const char *name) {
 
 static void tell_rejections(struct view *v, struct arena *a, const char *router, const bson_t *records, int64_t *last) {
   bson_iter_t it;
-  bson_t record;
   if (!bson_iter_init(&it, records)) return;
   while (bson_iter_next(&it)) {
-    iter_doc(&record, &it);
-    *last = doc_i64(&record, "id", 0);
+    const bson_t *record = ITER_DOC(&it);
+    *last = doc_i64(record, "id", 0);
     struct buf *to = journal_event(v->journal, "stale");
-    buf_printf(to, ",\"time\":%lld,", (long long)doc_i64(&record, "time", 0));
+    buf_printf(to, ",\"time\":%lld,", (long long)doc_i64(record, "time", 0));
     add_identity(to, a, router);
     buf_printf(to, ",\"details\":");
-    json_doc(to, &record);
+    json_doc(to, record);
     buf_printf(to, ",\"text\":");
-    json_text(to, rejection_text(a, short_host(a, router), &record));
+    json_text(to, rejection_text(a, short_host(a, router), record));
     journal_end(v->journal);
     web_news(v->web);
   }
@@ -78,8 +77,7 @@ static const bson_t *history_request(struct arena *a, const struct history_curso
 
 static void tell_history(struct view *v, struct arena *a, const char *router, const bson_t *reply, int64_t sent_us,
                          struct history_cursor *cursor) {
-  bson_t *event = arena_bson(a);
-  BCON_APPEND(event, "router", BCON_UTF8(router), "name", BCON_UTF8(short_host(a, router)));
+  bson_t *event = ARENA_BCON(a, "router", BCON_UTF8(router), "name", BCON_UTF8(short_host(a, router)));
   if (history_take_reply(cursor, reply, history_fetch_since(sent_us), event))
     observer_emit(&v->survey->observer, "router_history", event);
 }
@@ -218,9 +216,8 @@ static void find_peers(struct operation *op, struct peers *peers) {
 
 static void add_state(struct arena *a, struct bson_array *rows, const char *name, const char *role,
                       const bson_t *faults, const struct probe_times *times) {
-  bson_t *row = arena_bson(a);
-  BCON_APPEND(row, "router", BCON_UTF8(name), "name", BCON_UTF8(short_host(a, name)), "host",
-              BCON_UTF8(router_address(a, name)), "role", BCON_UTF8(role));
+  bson_t *row = ARENA_BCON(a, "router", BCON_UTF8(name), "name", BCON_UTF8(short_host(a, name)), "host",
+                           BCON_UTF8(router_address(a, name)), "role", BCON_UTF8(role));
   probe_times_append(times, row);
   faults_copy_all(faults, row);
   bson_array_add(rows, row);

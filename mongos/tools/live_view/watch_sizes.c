@@ -1,8 +1,5 @@
 // How much the ranges hold. A shard counts a range by reading it: so it is asked for one after the other, and rests
 // between them for many times as long as it took. Its total is known at no cost.
-#include <stdlib.h>
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "mongos/tools/live_view/internal.h"
@@ -34,10 +31,7 @@ static int64_t shard_bytes(struct operation *op, struct view *v, const struct ro
   bson_iter_t it;
   BSON_APPEND_INT32(body, "_shardsvrGetStatsForBalancing", 1);
   BSON_APPEND_ARRAY_BEGIN(body, "collections", &list);
-  BSON_APPEND_DOCUMENT_BEGIN(&list, "0", &one);
-  BSON_APPEND_UTF8(&one, "ns", r->ns);
-  doc_append_uuid(&one, "UUID", r->collection.uuid);
-  bson_append_document_end(&list, &one);
+  BCON_APPEND(&list, "0", "{", "ns", BCON_UTF8(r->ns), "UUID", BCON_UUID(r->collection.uuid), "}");
   bson_append_array_end(body, &list);
   BSON_APPEND_INT32(body, "scaleFactor", 1);
   if (!ask(op, v, shard, "admin", body, &reply) || !doc_doc(reply, "stats", &stats)) return -1;
@@ -92,20 +86,20 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
   if (bson_empty(&batch)) return;
   int64_t delay = cleanup_delay_seconds(op, v, shard), elected = elected_seconds(op, v, shard);
   while (bson_iter_next(&it)) {
-    bson_t task, range, min, max;
+    bson_t range, min, max;
     uint64_t since = 0;
-    iter_doc(&task, &it);
-    if (doc_bool(&task, "pending", false) || !doc_doc(&task, "range", &range) || !doc_doc(&range, "min", &min) ||
+    const bson_t *task = ITER_DOC(&it);
+    if (doc_bool(task, "pending", false) || !doc_doc(task, "range", &range) || !doc_doc(&range, "min", &min) ||
         !doc_doc(&range, "max", &max))
       continue;
-    (void)doc_timestamp(&task, "timestamp", &since);
+    (void)doc_timestamp(task, "timestamp", &since);
     buf_printf(to, "%s[", to->len ? "," : "");
     json_text(to, shard);
     buf_add_byte(to, ',');
     json_key(to, op->arena, &min);
     buf_add_byte(to, ',');
     json_key(to, op->arena, &max);
-    buf_printf(to, ",%lld,%lld,%lld]", (long long)doc_i64(&task, "numOrphanDocs", 0),
+    buf_printf(to, ",%lld,%lld,%lld]", (long long)doc_i64(task, "numOrphanDocs", 0),
                (long long)BSON_MAX((int64_t)(since >> 32), elected), (long long)delay);
   }
 }

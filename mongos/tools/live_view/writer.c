@@ -12,7 +12,6 @@
 #include "common/tools/live_view/insert_report.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
 
 enum {
   LOOPS_EACH = 4,
@@ -146,7 +145,7 @@ static int64_t id_of(const struct write_loop *l, int64_t n) {
 static const bson_t *order_of(struct operation *op, const struct write_loop *l, int64_t customer,
                               const uint8_t session[16], int64_t txn) {
   static const char *const states[] = {"open", "paid", "sent"};
-  bson_t *body = arena_bson(op->arena), documents, order, lsid;
+  bson_t *body = arena_bson(op->arena), documents, order;
   BSON_APPEND_UTF8(body, "insert", "orders");
   doc_append_uuid(body, "collectionUUID", l->writer->view->own_orders); // After a drop, it must not create another one.
   BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
@@ -158,9 +157,7 @@ static const bson_t *order_of(struct operation *op, const struct write_loop *l, 
   BSON_APPEND_INT32(&order, "total", (int32_t)(random_u64() % 500));
   bson_append_document_end(&documents, &order);
   bson_append_array_end(body, &documents);
-  BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", session);
-  bson_append_document_end(body, &lsid);
+  BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   BSON_APPEND_INT64(body, "txnNumber", txn);
   return body;
 }

@@ -87,10 +87,10 @@ static void follow_set(struct operation *op, struct page_server *p, struct plain
 
 // Without a member, there is no observer that could publish claims.
 static void publish_outage(struct arena *a, const struct page_server *p, const char *text) {
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "now", "[", "{", "id", "no member", "kind", "outage", "state", "holds", "at",
-              BCON_INT64(clock_wall_ms()), "text", BCON_UTF8(text), "bad", BCON_BOOL(true), "values", "{", "set",
-              BCON_UTF8(p->settings.set), "condition", "no majority", "}", "}", "]", "changes", "[", "]");
+  bson_t *fields =
+      ARENA_BCON(a, "now", "[", "{", "id", "no member", "kind", "outage", "state", "holds", "at",
+                 BCON_INT64(clock_wall_ms()), "text", BCON_UTF8(text), "bad", BCON_BOOL(true), "values", "{", "set",
+                 BCON_UTF8(p->settings.set), "condition", "no majority", "}", "}", "]", "changes", "[", "]");
   web_publish(p->web, "claims", fields);
 }
 
@@ -105,9 +105,8 @@ static void observe(struct operation *op, void *server) {
       follow_set(op, p, set);
       continue;
     }
-    bson_t *fields = arena_bson(a);
-    BCON_APPEND(fields, "ok", BCON_BOOL(false), "text",
-                BCON_UTF8(searched ? "No member of a plain replica set responds." : err.message));
+    bson_t *fields = ARENA_BCON(a, "ok", BCON_BOOL(false), "text",
+                                BCON_UTF8(searched ? "No member of a plain replica set responds." : err.message));
     if (!reported) web_publish(p->web, "acted", fields);
     reported = true;
     publish_outage(a, p, searched ? arena_printf(a, "No member of %s can be reached.", p->settings.set) : err.message);

@@ -19,8 +19,7 @@ static void on_accept(void *watch_page, int socket) {
 static void announce(struct arena *a, const struct watch_page *page, const struct output *out) {
   const char *url = arena_printf(a, "http://127.0.0.1:%d/", listener_port(page->listener));
   const char *closure = page_server_closure(page->server);
-  bson_t *fields = arena_bson(a);
-  BSON_APPEND_UTF8(fields, "url", url);
+  bson_t *fields = doc_of_str(a, "url", url);
   if (closure)
     output_event(out, "page", fields, "%.*s", (int)strcspn(closure, "\n"), closure);
   else

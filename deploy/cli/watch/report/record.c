@@ -5,7 +5,6 @@
 
 #include "common/base/arena_map.h"
 #include "common/net/loop/trace.h"
-#include "deploy/cli/text.h"
 #include "deploy/cli/watch/requests.h"
 
 enum { GAP_MS = 1500, EXAMPLE_MS = 1000, MAX_APPS = 50, MAX_TEXT_BYTES = 8 << 20 };
