@@ -109,7 +109,9 @@ static enum claim_state judge_set(struct arena *a, const struct evidence *e, con
     if (!strcmp(e->daemons[i]->state, "unreachable") && link_report_lists(c->values, "names", e->daemons[i]->name) &&
         bson_empty(changes))
       BSON_APPEND_UTF8(changes, "_unreachable", e->daemons[i]->name);
-  if (claim_rules[c->kind].ending == ENDS_WITH_HEALTH) return CLAIM_ENDED;
+  const struct daemon_state *primary = c->kind == CLAIM_OUTAGE ? evidence_primary(e, set) : NULL;
+  if (claim_rules[c->kind].ending == ENDS_WITH_HEALTH)
+    return ended_if(!primary || !evidence_has_open_silence(e, primary));
   struct set_health h = evidence_health(a, e, set);
   if (h.condition != SET_WRITABLE || !serves(h.primary->source)) return CLAIM_UNKNOWN;
   // While the cause lasts, the point of an idle set is current between two writes.

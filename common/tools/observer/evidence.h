@@ -136,6 +136,8 @@ bool evidence_is_settled(const struct evidence *e, const char *set, int64_t *sin
 // Returns true if a daemon reports that it does not reach a running one. With `doubtful`, only a report that may still be
 // outdated counts.
 bool evidence_has_lost_peers(const struct evidence *e, bool doubtful);
+// Returns true if `d` does not hear a member that responds, and health_judge() does not count that link as lost yet.
+bool evidence_has_open_silence(const struct evidence *e, const struct daemon_state *d);
 // Returns the primary with the highest term, or NULL.
 const struct daemon_state *evidence_primary(const struct evidence *e, const char *set);
 // Returns true if daemon i is the first current member of a replica set.

@@ -128,6 +128,15 @@ bool evidence_has_lost_peers(const struct evidence *e, bool doubtful) {
   return false;
 }
 
+bool evidence_has_open_silence(const struct evidence *e, const struct daemon_state *d) {
+  struct array_reader hosts = array_at(d->links, "unheard");
+  for (const char *host; array_next_str(&hosts, &host);) {
+    const struct daemon_state *peer = map_gets(e->by_id, host);
+    if (peer && !is_failure(peer->state) && (bson_empty(peer->links) || doubts_report(d, peer))) return true;
+  }
+  return false;
+}
+
 // --- replica sets ---
 
 // The term of a primary that the observer does not reach is unknown, so a primary that replies takes precedence.
