@@ -63,12 +63,10 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - name: Run the commands of the README and of the Docker tutorial
+      - name: Run the manual's Docker commands and the Testcontainers modules
         run: node tests/release/docs/docker.mjs
       - run: docker build -f deploy/Dockerfile -t shardlet .
       - name: Test the images
         run: tests/release/packages/image.sh shardlet shardlet:slim
-      - name: Test the Testcontainers modules
-        run: IMAGE=shardlet tests/release/packages/testcontainers/run.sh
       - name: Test the manual's recipe for containers
         run: tests/release/packages/testing-recipe.sh shardlet

@@ -1,16 +1,20 @@
 // Runs the commands of the README and of the Docker tutorial on a Docker engine, and checks the compose service `shardlet`.
-// It also runs the experiments and the compose files of deploy/examples, and uses the live view in Chromium.
+// It also runs the experiments and the compose files of deploy/examples, uses the live view in Chromium, and runs the
+// modules of Testcontainers.
 //
-//   node tests/release/docs/docker.mjs [readme] [tutorial] [service] [password] [view] [experiments] [examples] [game-day] [manual]
+//   node tests/release/docs/docker.mjs [PART...]        CHECKS names the parts, of which several run at once
 //
 // PREBUILT=1 uses the existing images shardlet:slim, shardlet:shell and shardlet:lab.
 // CASE selects cases of the service with a regular expression.
-// RESTART_ENGINE is a command that restarts the Docker engine, such as `sudo systemctl restart docker`. It enables two more cases.
+// RESTART_ENGINE is a command that restarts the Docker engine, such as `sudo systemctl restart docker`. It enables two more cases
+// of the service, so run each of its parts alone then.
+import { root } from '../../support/environment.mjs';
+import { runSideBySide } from '../../support/side-by-side.mjs';
 import { checkExamples, checkGameDays } from './compose/examples.mjs';
 import { checkExperiments } from './compose/experiments.mjs';
 import { PAGES } from './compose/pages.mjs';
 import { checkPassword } from './compose/password.mjs';
-import { checkOut, clone, cluster, removeCluster, run } from './compose/project.mjs';
+import { checkOut, clone, cluster, run } from './compose/project.mjs';
 import { followPage } from './compose/reader.mjs';
 import { checkService } from './compose/service.mjs';
 import { checkSetView } from './compose/set-view.mjs';
@@ -21,19 +25,31 @@ async function checkManual() {
   await run(`printf 'FROM debian:bookworm-slim\\nCOPY deploy/ /\\nRUN ls %s' '${files}' | docker build --force-rm -t ${image} -f - . && docker rmi ${image}`, { cwd: clone });
 }
 
-const CHECKS = { service: checkService, password: checkPassword, view: checkSetView, experiments: checkExperiments, examples: checkExamples, 'game-day': checkGameDays, manual: checkManual };
-const parts = process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...PAGES, ...CHECKS });
+/** The default image shares the compiled layers of the others only if it is built from the same checkout. */
+async function checkTestcontainers() {
+  await run('docker build -t shardlet:latest -f deploy/Dockerfile --build-arg MAKE_ARGUMENTS ${TOOLS_IMAGE:+--build-arg TOOLS_IMAGE} .', { cwd: clone });
+  console.log(await run(`IMAGE=shardlet:latest ${root}/tests/release/packages/testcontainers/run.sh`));
+}
 
-checkOut();
+const CHECKS = {
+  service: () => checkService(0), 'service-2': () => checkService(1), tutorial: () => followPage(PAGES.tutorial), experiments: checkExperiments,
+  testcontainers: checkTestcontainers, 'game-day': checkGameDays, password: checkPassword, examples: checkExamples,
+  readme: () => followPage(PAGES.readme), manual: checkManual, view: checkSetView,
+};
+const parts = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(CHECKS), commit = checkOut();
+
 // `run` builds the shell's image only if it is missing, so it could use an outdated one.
 if (!process.env.PREBUILT) for (const service of ['cfg1', 'shell', 'lab']) await run(`docker compose build ${service}`);
 
-for (const part of parts) {
+if (parts.length > 1) {
+  // Chromium abandons its downloads when another part's container changes the machine's network.
+  for (const group of [parts.filter(part => part !== 'view'), parts.filter(part => part === 'view')])
+    await runSideBySide(import.meta.filename, group, { PREBUILT: '1', COMMIT: commit });
+} else {
   try {
-    await (CHECKS[part] ? CHECKS[part]() : followPage(PAGES[part] ?? part));
+    await (CHECKS[parts[0]]?.() ?? followPage(parts[0]));
   } catch (error) {
     console.log(await run('docker compose --profile sh3 logs --tail 20'));
     throw error;
   }
-  removeCluster();
 }

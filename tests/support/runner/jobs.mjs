@@ -85,7 +85,6 @@ export function allJobs(build) {
     ...['recorded/failure-matrix/run.mjs', 'acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'tools/page/run.mjs', 'steps/run.mjs']
       .map(name => aloneJob(`tests/${name}`)),
     { ...aloneJob('tests/release/docs/docker.mjs'), absent: withoutDocker },
-    { ...aloneJob('tests/release/packages/testcontainers/run.sh'), absent: withoutDocker },
     { ...aloneJob('tests/release/kubernetes/run.mjs'), absent: process.env.KUBE_CONTEXT ? undefined : 'KUBE_CONTEXT does not name a Kubernetes cluster' },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/release/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
     { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64 },

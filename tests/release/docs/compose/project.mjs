@@ -23,17 +23,18 @@ export function writeSettings(more = {}) {
   fs.writeFileSync(`${deploy}/.env`, `\ufeff${Object.entries(settings).map(([name, value]) => `${name}=${value}\r\n`).join('')}`);
 }
 
-/** Fills the clone. It includes the uncommitted changes of tracked files. */
+/** Fills the clone, and returns its commit. That is COMMIT, or else it includes the uncommitted changes of tracked files. */
 export function checkOut() {
   const git = (cwd, ...words) => execFileSync('git', words, { cwd, encoding: 'utf8' }).trim();
   git(root, 'clone', '--quiet', '--shared', '--no-checkout', '-c', 'core.autocrlf=true', '-c', 'core.symlinks=false', '.', clone);
   // `stash create` fails if files differ from the index only in their times, and `status` updates the index.
-  const hasChanges = git(root, 'status', '--porcelain', '--untracked-files=no');
-  git(clone, 'checkout', '--quiet', hasChanges ? git(root, 'stash', 'create') : 'HEAD');
+  const commit = process.env.COMMIT ?? (git(root, 'status', '--porcelain', '--untracked-files=no') ? git(root, 'stash', 'create') : git(root, 'rev-parse', 'HEAD'));
+  git(clone, 'checkout', '--quiet', commit);
   for (const name of git(clone, 'ls-files', '-z').split('\0').filter(Boolean)) fs.chmodSync(path.join(clone, name), 0o644);
   const certificates = 'deploy/image/extra-ca.pem';
   if (fs.existsSync(`${root}/${certificates}`)) fs.copyFileSync(`${root}/${certificates}`, `${clone}/${certificates}`);
   writeSettings();
+  return commit;
 }
 
 /** Runs a command line. Returns its standard output, or all its output if `fails` is set. Throws if the exit code does not agree with `fails`. */

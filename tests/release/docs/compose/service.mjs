@@ -229,11 +229,12 @@ const cases = {
   },
 };
 
-export async function checkService() {
+/** Runs every second case, beginning with the case of this index. */
+export async function checkService(first) {
   await run('docker compose up -d --wait');
   await untilHealthy();
-  for (const [name, check] of Object.entries(cases)) {
-    if (!new RegExp(process.env.CASE ?? '').test(name)) continue;
+  for (const [i, [name, check]] of Object.entries(cases).entries()) {
+    if (i % 2 !== first || !new RegExp(process.env.CASE ?? '').test(name)) continue;
     await check();
     await untilHealthy();
     console.log(`ok      ${name}`);
