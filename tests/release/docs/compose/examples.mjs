@@ -79,7 +79,7 @@ async function checkMembers() {
   await compose('up -d');
   await checkPage(await compose('port page 27020'));
   const primary = await nextPrimary(log);
-  const [, service] = await until(async () => (await compose('exec m1 shardlet status')).match(/(m\d) +primary/));
+  const [, service] = await until(async () => (await compose('exec m1 shardlet status')).match(/(m\d)\S* +(\(\w+\) +)?primary/));
   await compose(`kill ${service}`);
   await nextPrimary(log, primary);
   await compose('stop app');

@@ -1,7 +1,8 @@
 // Uses the three pages in a browser, through the forwarded port. It runs the commands that they offer as remedies.
 import assert from 'node:assert/strict';
+import { MongoClient } from 'mongodb';
 import { until, untilNoError } from '../../../support/wait.mjs';
-import { cluster, port, primaryOf, run, untilHealthy } from './project.mjs';
+import { cluster, port, primaryOf, run, shardlet, untilHealthy } from './project.mjs';
 
 export async function checkSetView() {
   // Importing these files starts the browser.
@@ -75,9 +76,21 @@ export async function checkSetView() {
     },
     'the links lead to a migration and to a failover, also after a reload': async () => {
       await open('/');
-      await press('Make a router stale');
-      await says('#lesson', 'The router retried');
-      await follow('Your requests');
+      const client = new MongoClient(`mongodb://127.0.0.1:${port}/`), admin = command => client.db('admin').command(command);
+      try {
+        await admin({ enableSharding: 'shop', primaryShard: 'sh1' });
+        await admin({ shardCollection: 'shop.orders', key: { _id: 1 } });
+        await shardlet('hold migration critical-section');
+        const migration = admin({ moveRange: 'shop.orders', min: { _id: 0 }, toShard: 'sh2' });
+        await shardlet('hold --wait');
+        const write = client.db('shop').collection('orders').insertOne({ _id: 1 });
+        await follow('Your requests');
+        await says('#stories', 'orders.insert');
+        await shardlet('release');
+        await Promise.all([migration, write]);
+      } finally {
+        await client.close();
+      }
       await follow('Show the migration');
       await says('#live', 'Back to live');
       await page.reload();
