@@ -80,7 +80,7 @@ async function useForwardedPort(t, release) {
   t.after(() => forward.kill());
   const [host] = String(await once(forward.stdout, 'data')).match(/127\.0\.0\.1:\d+/), uri = ['--uri', `mongodb://${host}/`];
   assert.match(await (await fetch(`http://${host}/`)).text(), /<html/);
-  assert.match(await expectExit(0, ['status', ...uri]), new RegExp(`${release.prefix}-sh2-\\d +primary`));
+  assert.match(await expectExit(0, ['status', ...uri]), new RegExp(`${release.prefix}-sh2-\\d\\S* \\(sh2\\) +primary`));
   const watch = start(program, ['watch', ...uri]);
   t.after(() => watch.child.kill());
   await until(() => watch.output.stdout);

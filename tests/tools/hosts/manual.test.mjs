@@ -58,7 +58,7 @@ test('the cluster on three machines requires a login, and survives the isolation
   endDrops();
 
   await killDaemons(db1);
-  assert.match(await untilNoError(() => run(laptop, use)), /acknowledged: true[^]*db1:27018 +unreachable/);
+  assert.match(await untilNoError(() => run(laptop, use)), /acknowledged: true[^]*unreachable +db1:27018/);
   await w.event('member', { name: 'sh1-1', state: state => state.startsWith('un') });
   assert.doesNotMatch(w.lines.join('\n'), /sh1-[23]|db1:27018/);
 });

@@ -42,7 +42,8 @@ export async function checkExperiments() {
         output = await type(terminal, lines, prompt);
         return expected.test(output) || !repeated || sleep(1000);
       }, expected);
-      assert.match(output, expected, `${lines[0]}\n${output}`);
+      // In a terminal, `requests` wraps its sentences.
+      assert.match(lines[0] === 'shardlet requests' ? output.replace(/\n {10}/g, ' ') : output, expected, `${lines[0]}\n${output}`);
       if (!shown.includes('Error')) assert.doesNotMatch(output, /Error\b/);
       assert.ok(output.split('\n').length <= SCREEN_LINES, `${lines[0]} prints more than a screen`);
       // A plain replica set has no live view.

@@ -178,7 +178,7 @@ const cases = {
       const onHost = (words, options) => run(`${program} ${words} --uri mongodb://127.0.0.1:${published}/`, options);
       assert.match(await onHost('step-down sh2'), /became the primary/);
       await onHost('cut sh1c');
-      await untilNoError(async () => /sh1c +cut off/.test(await onHost('status')));
+      await untilNoError(async () => /sh1c \(sh1\) +cut off/.test(await onHost('status')));
       await onHost('cut mongos');
       await onHost('join');
       assert.match(await onHost('kill sh1c', { fails: true }), new RegExp(`docker kill ${cluster}-sh1c`));
