@@ -94,7 +94,8 @@ export async function checkSetView() {
       await follow('Show the migration');
       await says('#live', 'Back to live');
       await page.reload();
-      await says('#what', /chunk.* migrate/);
+      await says('#past', 'The page shows');
+      await says('#news', 'shop.orders migrated from sh1 to sh2');
       await follow('Replay the failover');
       await says('#count', 'Step 1 of 6');
     },
