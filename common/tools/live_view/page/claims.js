@@ -25,6 +25,7 @@ export const joined = (...texts) => texts.filter(Boolean).join(' ');
  */
 export function sentenceOf({ text = '', detail }) {
   const [first, ...others] = text.split(/(?<=\.) (?=\S)/);
+  if (others.at(-1)?.endsWith(':')) others.pop(); // It introduces commands, which the bar of repairs shows.
   // The text contains names that clients have chosen, and the pages present a part in backquotes as a command.
   return [first.replace(/\.$/, ''), joined(...others, detail).replaceAll('`', "'")];
 }
