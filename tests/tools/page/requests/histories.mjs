@@ -147,7 +147,7 @@ export const steps = {
     await shows('delay', ['injected delay']);
     await cluster.stall('sh2-primary');
     const insert = stalled.orders.insertOne({ k: 110 });
-    await shows('stall', ['is stalled']);
+    await shows('stall', ["because of 'shardlet stall'"]);
     await cluster.continue();
     await insert;
     const { name } = await member('sh1', 'secondary');
@@ -164,7 +164,7 @@ export const steps = {
     await shows('*', [], 'paused-router');
     await cluster.continue();
     await insert;
-    await shows('router', [`${router.name} stood still`]);
+    await shows('router', [`${router.name} itself stood still`]);
   },
   'a lost majority holds a flood of requests': async () => {
     await untilHealthy();
@@ -203,7 +203,7 @@ export const steps = {
     session.startTransaction();
     await orders.deleteOne({ _id: 1 }, { session });
     const update = outcomeOf(orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }));
-    await shows('plain', [`${name} waits for a lock`], 'plain-lock');
+    await shows('plain', [`${name} has waited for a lock`], 'plain-lock');
     await session.abortTransaction();
     await update;
     process.kill(pid, 'SIGSTOP');
@@ -213,7 +213,7 @@ export const steps = {
     await until(async () => (await member('rs0', 'primary')).name !== name);
     process.kill(pid, 'SIGCONT');
     await insert;
-    await shows('plain', [`${name} stood still`, 'Replay the failover'], 'plain-resumed');
+    await shows('plain', [`${name} itself stood still`, 'Replay the failover'], 'plain-resumed');
     await replaySays('stood still', 'plain');
     await says('#back', 'Replica set');
     await counts('#faults li', 0);
