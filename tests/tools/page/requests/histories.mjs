@@ -213,7 +213,7 @@ export const steps = {
     await until(async () => (await member('rs0', 'primary')).name !== name);
     process.kill(pid, 'SIGCONT');
     await insert;
-    await shows('plain', [new RegExp(`${name} (itself )?stood still`), 'Replay the failover'], 'plain-resumed');
+    await shows('plain', [`standstill of ${name}`, 'Replay the failover'], 'plain-resumed');
     await replaySays('stood still', 'plain');
     await says('#back', 'Replica set');
     await counts('#faults li', 0);
