@@ -266,7 +266,7 @@ void run_record_requests(struct run_record *r, const bson_t *list) {
   for (struct array_reader rows = array_at(list, "sources"); array_next_doc(&rows, &one);)
     add_source(r, &one, doc_i64(list, "now", 0));
   add_requests(r, list, "requests");
-  add_requests(r, list, "ownRequests"); // The writer of --write stands in for an application.
+  add_requests(r, list, "ownRequests"); // The report also counts the inserts of --write.
 }
 
 static bool finish_source(void *record, const void *key, size_t len, void *source) {
