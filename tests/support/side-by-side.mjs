@@ -16,5 +16,5 @@ export async function runSideBySide(script, parts, env = {}) {
       if (code !== 0) process.exitCode = 1;
     }
   }
-  await Promise.all(Array.from({ length: Math.min(os.availableParallelism(), 4) }, work));
+  await Promise.all(Array.from({ length: Math.min(os.availableParallelism() + 1, 4) }, work));
 }

@@ -4,7 +4,7 @@
 //
 //   node tests/release/docs/docker.mjs [PART...]        CHECKS names the parts, of which several run at once
 //
-// PREBUILT=1 uses the existing images shardlet:slim, shardlet:shell and shardlet:lab.
+// The part `images` only builds shardlet:slim, shardlet:shell, shardlet:lab and shardlet:latest. PREBUILT=1 uses the existing ones.
 // CASE selects cases of the service with a regular expression.
 // RESTART_ENGINE is a command that restarts the Docker engine, such as `sudo systemctl restart docker`. It enables two more cases
 // of the service, so run each of its parts alone then.
@@ -25,9 +25,14 @@ async function checkManual() {
   await run(`printf 'FROM debian:bookworm-slim\\nCOPY deploy/ /\\nRUN ls %s' '${files}' | docker build --force-rm -t ${image} -f - . && docker rmi ${image}`, { cwd: clone });
 }
 
-/** The default image shares the compiled layers of the others only if it is built from the same checkout. */
-async function checkTestcontainers() {
+/** The images share their compiled layers only if they are built from the same checkout. */
+async function buildImages() {
+  // `run` builds the shell's image only if it is missing, so it could use an outdated one.
+  for (const service of ['cfg1', 'shell', 'lab']) await run(`docker compose build ${service}`);
   await run('docker build -t shardlet:latest -f deploy/Dockerfile --build-arg MAKE_ARGUMENTS ${TOOLS_IMAGE:+--build-arg TOOLS_IMAGE} .', { cwd: clone });
+}
+
+async function checkTestcontainers() {
   console.log(await run(`IMAGE=shardlet:latest ${root}/tests/release/packages/testcontainers/run.sh`));
 }
 
@@ -38,14 +43,13 @@ const CHECKS = {
 };
 const parts = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(CHECKS), commit = checkOut();
 
-// `run` builds the shell's image only if it is missing, so it could use an outdated one.
-if (!process.env.PREBUILT) for (const service of ['cfg1', 'shell', 'lab']) await run(`docker compose build ${service}`);
+if (!process.env.PREBUILT) await buildImages();
 
 if (parts.length > 1) {
   // Chromium abandons its downloads when another part's container changes the machine's network.
   for (const group of [parts.filter(part => part !== 'view'), parts.filter(part => part === 'view')])
     await runSideBySide(import.meta.filename, group, { PREBUILT: '1', COMMIT: commit });
-} else {
+} else if (parts[0] !== 'images') {
   try {
     await (CHECKS[parts[0]]?.() ?? followPage(parts[0]));
   } catch (error) {

@@ -12,6 +12,7 @@ import fs from 'node:fs';
  * @property {string} [repeat] a command that repeats the job, if T=FILE does not
  * @property {boolean} [only] the file is slow, and the job runs only its cases with quickToo()
  * @property {boolean} [alone] the job measures times or runs make, so no other job may run beside it
+ * @property {string[]} [prepare] a long build that the job would otherwise begin with. It runs while the earlier jobs wait for their daemons.
  * @property {string} [absent] explains why the job cannot run
  * @property {Record<string, string>} [env]
  *
@@ -82,11 +83,13 @@ export function allJobs(build) {
       absent: conformance ? undefined : "CONFORMANCE does not name a directory with the drivers' conformance data",
     },
     ...files.filter(file => /\/test_\w+\.c$/.test(file)).map(file => cmockaJob(build, file)),
-    ...['recorded/failure-matrix/run.mjs', 'acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'tools/page/run.mjs', 'steps/run.mjs']
+    ...['recorded/failure-matrix/run.mjs', 'acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'steps/run.mjs']
       .map(name => aloneJob(`tests/${name}`)),
-    { ...aloneJob('tests/release/docs/docker.mjs'), absent: withoutDocker },
+    { ...aloneJob('tests/release/docs/docker.mjs'), absent: withoutDocker, prepare: [process.execPath, 'tests/release/docs/docker.mjs', 'images'] },
+    // Chromium abandons its downloads when a container changes the machine's network, so this job follows the build of the images.
+    aloneJob('tests/tools/page/run.mjs'),
     { ...aloneJob('tests/release/kubernetes/run.mjs'), absent: process.env.KUBE_CONTEXT ? undefined : 'KUBE_CONTEXT does not name a Kubernetes cluster' },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/release/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
-    { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64 },
+    { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64, prepare: ['nice', '-n', '19', 'make', 'static', `BUILD=${ordinary.folder}`, 'ARCHITECTURES=arm64'] },
   ];
 }

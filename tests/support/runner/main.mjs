@@ -90,9 +90,12 @@ async function runTier(name, names) {
   const results = [];
   const begun = performance.now(), env = environment(name, seed), workers = Math.min(Math.ceil(cores * tier.jobsPerCore), MOST_JOBS);
   const memory = tier.onDisk || process.env.TMPDIR ? undefined : prepareMemory(Math.min(workers, jobs.length));
+  // A preparation that fails needs no report, because its job repeats the build.
+  const preparations = new Map(jobs.map(job => [job, job.prepare && execute({ ...job, command: job.prepare }, env, 2 * tier.limit)]));
   /** @param {Iterable<Job>} queue an iterator that the workers share */
   const work = async queue => {
     for (const job of queue) {
+      await preparations.get(job);
       const patience = job.env?.LONG ? undefined : '60000'; // see support/wait.mjs
       const result = await execute(job, { ...env, IDLE_PATIENCE_MS: patience }, tier.limit, job.alone ? undefined : memory);
       if (verbose) process.stdout.write(result.output);
