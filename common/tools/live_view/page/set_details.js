@@ -107,10 +107,21 @@ function electionStart({ rounds, final, next, heard }) {
 }
 
 /**
+ * An election that ends an outage is shown from the return of the absent members, which made it possible.
+ * @param {Episode} episode @param {Map<string, MemberHistory>} members
+ */
+function startOf({ recording, old, next, heard }, members) {
+  if (old || !next) return heard;
+  const absent = recording.claims.values().filter(c => c.kind === 'absent' && c.values.term === next.term);
+  return Math.min(heard, ...absent.map(c => members.get(c.values.host)?.returnAfter(c.t) ?? Infinity));
+}
+
+/**
  * @param {Episode} episode @param {Map<string, MemberHistory>} members @param {Round[]} allRounds @returns {Details}
  */
 export function detailsOf(episode, members, allRounds) {
-  const { recording, old, next, heard, end, until } = episode;
+  const { recording, old, next, end, until } = episode;
+  const heard = startOf(episode, members);
   const { list, origin } = recording.archive;
   const config = recording.configAt(next?.t ?? heard);
   const rounds = allRounds.filter(
@@ -120,6 +131,7 @@ export function detailsOf(episode, members, allRounds) {
   /** @type {Details} */
   const e = {
     ...episode,
+    heard,
     members,
     config,
     rounds,

@@ -37,6 +37,16 @@ function failoverOf(recording, claim) {
 }
 
 /**
+ * Returns the time at which the last primary before `t` stepped down for lack of a majority, or else `t`.
+ * @param {Recording} recording @param {number} t
+ */
+function vacancyStart({ facts }, t) {
+  const changes = facts.filter(f => f.t <= t && (f.kind === 'writable' || f.reason === 'no_majority'));
+  const last = changes.sort((a, b) => a.term - b.term).at(-1);
+  return last?.kind === 'stepped_down' ? last.t : t;
+}
+
+/**
  * Returns a period for each claim of an outage or of a member that has lost its primary.
  * @param {Recording} recording @param {TimedClaim[]} claims @returns {Period[]}
  */
@@ -54,7 +64,7 @@ function troublesOf(recording, claims) {
       id: `${recording.set} at-${Math.round(claim.at)}`,
       claim,
       old: isOutage ? undefined : { host: recording.hostOf(peer), term },
-      heard: claim.t - silenceMs,
+      heard: isOutage ? vacancyStart(recording, claim.t) : claim.t - silenceMs,
       end: claims.find(ends)?.t ?? Infinity,
     };
   });

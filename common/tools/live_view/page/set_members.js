@@ -60,6 +60,12 @@ export class MemberHistory {
     return { role: own.kind === 'started' ? 'follower' : own.role, term: own.term };
   }
 
+  /** Returns the first sign of its return from an absence that began at a time. @param {number} t */
+  returnAfter(t) {
+    const starts = this.facts.filter(f => f.kind === 'started').map(f => f.t);
+    return Math.min(...[...starts, ...this.absences.map(a => a.to)].filter(time => time >= t - 1));
+  }
+
   /** Returns the times at which its band can change. */
   changes() {
     const ends = this.runs.map(run => run.to + 1e-3);

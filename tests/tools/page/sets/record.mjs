@@ -2,6 +2,7 @@
 //
 //   node tests/tools/page/sets/record.mjs [NAME...]
 import fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import zlib from 'node:zlib';
 import { launchCluster } from '../../../support/cluster.mjs';
 import { openPage } from '../../../support/live-view.mjs';
@@ -19,6 +20,12 @@ const histories = {
     await after(() => cluster.join(), 'following');
     await cluster.kill(await inState('secondary'));
     await after(async () => cluster.kill(await inState('primary')), 'outage');
+    await after(() => cluster.revive(), 'elected');
+  }],
+  'restarted-secondaries': [{ shards: 1 }, async ({ cluster, after, inState }) => {
+    await cluster.kill(await inState('secondary'));
+    await after(async () => cluster.kill(await inState('secondary')), 'stepped down');
+    await sleep(3000);
     await after(() => cluster.revive(), 'elected');
   }],
   demonstrations: [{ shards: 1, rollbacks: true, failoverTime: '2s' }, async ({ page }) => {
@@ -48,7 +55,7 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
       await page.event('claims', e => e.changes.some(c => c.kind === kind && c.values.set === set), from);
     },
   });
-  await new Promise(resolve => { setTimeout(resolve, 3000); }); // The last records and claims follow within a round of probes.
+  await sleep(3000); // The last records and claims follow within a round of probes.
   const events = page.events.filter(e => types.includes(e.type) && (e.set ?? set) === set);
   // The directory of a temporary cluster differs from run to run.
   fs.writeFileSync(new URL(`histories/${name}.json.gz`, import.meta.url), zlib.gzipSync(JSON.stringify(events).replaceAll(cluster.data, '/data'), { level: 9 }));

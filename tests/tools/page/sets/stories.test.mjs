@@ -62,6 +62,12 @@ test('a kill shows who noticed, who voted, who won and why no write was lost', (
   assert.equal(Math.ceil(kill.steps.slice(1, 4).reduce((sum, s) => sum + s.ms, 0)), afterMs);
 });
 
+test('an outage shows the step-down, and the next election shows the restarts that allowed it', () => {
+  const [outage, election] = mainStories(eventsOf('restarted-secondaries'));
+  says(outage, /sh1-1 stepped down, because it had not heard from a majority/);
+  for (const name of ['sh1-2', 'sh1-3']) assert.match(bandsOf(election, name), /^killed.*secondary/);
+});
+
 test('a lane says "killed" or "paused" only if the launcher has recorded it', () => {
   const bands = events => mainStories(events).slice(0, 2).map(story => bandsOf(story, electionOf(story).values.former)).join('\n');
   assert.match(bands(three), /killed.*\n.*paused for/);
