@@ -140,12 +140,12 @@ static void add_rollback(struct derivation *x, const struct daemon_state *d, con
     files = join_sentences(x->a, files, claim_phrase(x->a, "rollback", "file", &file));
   PUT(c, "_files", files);
   PUT(c, "_error", "error");
-  // The member's wall clock can differ from the observer's, so the time of a record is better.
+  // The member's wall clock can differ from the observer's, so it dates only a rollback that precedes the observation.
+  c->when.latest_ms = d->rollback_ms ? d->rollback_ms : BSON_MIN(at_ms, d->received_ms);
   const struct records *all = map_gets(x->e->records, d->id);
   for (size_t i = 0; all && i < all->n; i++)
     if (is(all->items[i].kind, "rolled_back") && doc_i64(all->items[i].fields, "id", 0) == doc_i64(rollback, "id", -1))
-      at_ms = (int64_t)all->items[i].time_ms;
-  c->when.latest_ms = BSON_MIN(at_ms, d->received_ms);
+      c->when.earliest_ms = c->when.latest_ms = BSON_MIN((int64_t)all->items[i].time_ms, d->received_ms);
 }
 
 static void add_reported(struct derivation *x, const struct daemon_state *d) {

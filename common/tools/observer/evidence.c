@@ -112,6 +112,13 @@ static void conclude(struct evidence *e, struct daemon_state *d) {
   note_change(e, d, BSON_MAX(row->changed_ms, row->cut_ms));
 }
 
+static bool differs(struct arena *a, const bson_t *faults, const bson_t *others, const char *field) {
+  bson_t *left = arena_bson(a), *right = arena_bson(a);
+  fault_copy(faults, field, left);
+  fault_copy(others, field, right);
+  return !bson_equal(left, right);
+}
+
 // Replaces the faults, and notes a change of those on which the health of a set depends.
 static void set_faults(struct evidence *e, struct daemon_state *d, const bson_t *description, int64_t at_ms) {
   static const char *const judged[] = {"cutFrom",  "stalled",   "fsyncLocked", "lowDiskSpace", "ineligible",
@@ -120,13 +127,11 @@ static void set_faults(struct evidence *e, struct daemon_state *d, const bson_t 
   bson_t *faults = arena_bson(a);
   faults_copy_all(description, faults);
   for (size_t i = 0; d->probed && i < sizeof judged / sizeof *judged; i++) {
-    bson_t *before = arena_bson(a), *after = arena_bson(a);
-    fault_copy(d->faults, judged[i], before);
-    fault_copy(faults, judged[i], after);
-    if (bson_equal(before, after)) continue;
+    if (!differs(a, d->faults, faults, judged[i])) continue;
     note_change(e, d, at_ms);
     if (!strcmp(judged[i], "cutFrom")) d->steady_ms = at_ms;
   }
+  if (d->answered_ms && !d->answered_earlier && differs(a, d->faults, faults, "rollbacks")) d->rollback_ms = at_ms;
   if (replace(d->faults, faults)) d->faults_ms = at_ms;
 }
 
@@ -185,7 +190,9 @@ static void add_sample(struct evidence *e, struct daemon_state *d, const bson_t 
   d->run = run;
   d->sent_ms = sent_ms;
   d->received_ms = e->latest_ms = received_ms;
-  d->answered_ms = fails ? doc_i64(sample, "answered", d->answered_ms) : received_ms;
+  int64_t answered_ms = fails ? doc_i64(sample, "answered", 0) : received_ms; // An idle router forgets it.
+  if (answered_ms) d->answered_ms = answered_ms;
+  d->answered_earlier &= !answered_ms;
   conclude(e, d);
 }
 
@@ -223,6 +230,8 @@ static void add_routers(struct evidence *e, const bson_t *event) {
   bson_t row;
   for (size_t i = 0; array_next_doc(&rows, &row); i++) {
     const struct daemon_state *d = add_router(e, doc_str(&row, "router", ""), &row, event);
+    for (size_t k = 0; i == 0 && d != e->observer && k < e->n; k++)
+      if (e->daemons[k]->answered_earlier) e->daemons[k]->answered_ms = 0;
     if (i == 0) e->observer = d;
     e->lacks_routers = false;
   }
@@ -327,6 +336,10 @@ void evidence_await(struct evidence *e, bool has_launcher) {
   e->lacks_members = e->lacks_routers = true;
   e->reaches_nobody = false;
   bson_reinit(e->problems);
+  for (size_t i = 0; i < e->n; i++) {
+    e->daemons[i]->answered_earlier = true;
+    e->daemons[i]->rollback_ms = 0;
+  }
   forget_times(e); // The next observer has its own clock.
   if (!has_launcher) add_launcher(e, e->problems);
   e->lacks_launcher = has_launcher;

@@ -75,8 +75,10 @@ struct daemon_state {
   bool replied_as_primary, unconfirmed;
   int64_t sent_ms, received_ms; // of the probe
   int64_t answered_ms;          // the last probe that got a reply, or 0
+  bool answered_earlier;        // that probe preceded evidence_await(), so it counts only for the same observer
   int64_t failed_ms;            // the first probe that has failed since, or 0
   int64_t faults_ms;            // the last change of `faults`
+  int64_t rollback_ms;          // the first reply with its last rollback if the preceding reply is known, or 0
   int64_t elected_ms;           // its first reply as the primary of this term if an earlier one is known, or 0
   int64_t restarted_ms;         // the first reply of this process if the preceding probe reached another one, or 0
 
