@@ -17,7 +17,9 @@ const PREVIOUS_COMMIT = '6789df4f', NS = 'shop.orders';
 function buildPrevious() {
   const folder = path.join(bin, `previous-${PREVIOUS_COMMIT}`);
   fs.mkdirSync(folder, { recursive: true });
-  const script = 'test -f "$1/Makefile" || git archive "$0" | tar -x -C "$1" && make -s -C "$1" -j"$(nproc)" BUILD=build';
+  // That release needs libraries of its own. Optimizing it would take several times as long as the test.
+  const script = 'test -f "$1/Makefile" || git archive "$0" | tar -x -C "$1" && make -s -C "$1" deps'
+    + ' && make -s -C "$1" -j"$(nproc)" BUILD=build CFLAGS=-O0 WARNINGS=-w';
   execFileSync('sh', ['-c', script, PREVIOUS_COMMIT, folder], { cwd: root, stdio: 'inherit', env: { ...process.env, MAKEFLAGS: '' } });
   return path.join(folder, 'build');
 }

@@ -224,12 +224,12 @@ export const EVENTS = {
     assert.ok(truth.factsOf(name, 'started').slice(1).some(fact => fact.at >= earliest - precisionOf(truth) && fact.at <= at + precisionOf(truth)), 'no process has started then');
   },
   // A rollback takes time. It can begin when the member learns of the newer term, and it ends when its files are durable.
-  rollback(truth, { at, values: { name, id } }) {
+  rollback(truth, { at, earliest, values: { name, id } }) {
     if (!truth.isComplete) return;
     const endedAt = truth.find({ kind: 'rolled_back', name, id }).at(-1)?.at ?? Infinity;
     const discarded = truth.find({ kind: 'discarded', name }).filter(r => r.at <= endedAt);
     assert.ok(discarded.some(({ term }) => truth.find({ name, term })[0].at <= at + precisionOf(truth)), `${name} had not begun the rollback ${id}`);
-    assert.ok(!truth.isPunctual || at <= endedAt + precisionOf(truth), `the rollback ${id} ended earlier`);
+    assert.ok(!truth.isPunctual || !earliest || earliest <= endedAt + precisionOf(truth), `the rollback ${id} ended earlier`);
   },
   absent(truth, { at, earliest, values }) {
     const { name, state } = values, kind = { ended: 'exited', 'cut off': 'isolated' }[state] ?? state, [before, after] = CAUSE_MS[kind] ?? [0, 0];

@@ -82,16 +82,16 @@ test('a lost write is distinguished from a dropped database', longOnly(), async 
   const ended = w.stop();
   await w.event('watch', { text: includes('Waiting for the cluster') });
   await Promise.all([ended, w.stop()]);
-  assert.match(w.events('summary')[0].text, /No member of rs0 can be reached/);
+  assert.match(w.events('summary')[0].text, /no primary in rs0 that this command can reach/);
 });
 
 test('a write hangs on a frozen primary while new writes succeed', longOnly(), async t => {
   const { cluster } = await launch(t, { waitsForElections: true }), w = await watch(t, '--write', '--uri', cluster.uri);
   const { names: [name] } = await cluster.pause('rs0-primary'), since = Date.now();
-  await w.event('writes', { at: at => at > since, perSecond: n => n > 0, text: includes(`${name} was frozen`) });
+  await w.event('writes', { at: at => at > since, perSecond: n => n > 0, text: includes(`${name} is paused`) });
   assert.equal((await status(t, ['--uri', cluster.uri])).byName[name].state, 'paused');
   await cluster.pause('rs0');
-  await w.event('outage', { text: includes('No member of rs0 can be reached') });
+  await w.event('outage', { text: includes('3 of 3 members cannot be reached') });
   await cluster.continue();
   assert.equal((await w.stop()).code, 0);
 });
