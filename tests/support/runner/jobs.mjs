@@ -40,6 +40,8 @@ export function cmockaJob(build, file) {
 }
 
 const NODE = [process.execPath, `--require=${import.meta.dirname}/driver-cache.cjs`];
+// Linux can share the processors between sessions first, and each job has its own, so `nice` alone may have no effect.
+const IN_SPARE_TIME = ['sh', '-c', 'echo 19 >/proc/self/autogroup; exec nice -n 19 "$@"', 'sh'];
 
 /** Returns the job of a script. @param {Build} build @param {string} file @param {string[]} words its arguments @returns {Job} */
 export function scriptJob(build, file, ...words) {
@@ -90,6 +92,6 @@ export function allJobs(build) {
     aloneJob('tests/tools/page/run.mjs'),
     { ...aloneJob('tests/release/kubernetes/run.mjs'), absent: process.env.KUBE_CONTEXT ? undefined : 'KUBE_CONTEXT does not name a Kubernetes cluster' },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/release/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
-    { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64, prepare: ['nice', '-n', '19', 'make', 'static', `BUILD=${ordinary.folder}`, 'ARCHITECTURES=arm64'] },
+    { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64, prepare: [...IN_SPARE_TIME, 'make', 'static', `BUILD=${ordinary.folder}`, 'ARCHITECTURES=arm64'] },
   ];
 }
