@@ -36,6 +36,7 @@ static bool session_ids_of(const struct request *r, session_id **ids, size_t *n,
                        "BSON field '%s.%s.id' must be a UUID", r->name, r->name);
     }
     (*n)++;
+    if (!op_yield_if_due(r->op, err)) return false;
   }
   return true;
 }
@@ -73,7 +74,7 @@ static bool refresh_sessions(struct request *r, bson_t *reply, struct error *err
   if (hooks->refresh) hooks->refresh(r, reply);
   if (!session_ids_of(r, &ids, &n, err)) return false;
   for (size_t i = 0; i < n; i++)
-    if (!logical_sessions_use(hooks->sessions(r), r, ids[i], err)) return false;
+    if (!logical_sessions_use(hooks->sessions(r), r, ids[i], err) || !op_yield_if_due(r->op, err)) return false;
   return true;
 }
 

@@ -156,8 +156,7 @@ static bool current_op(struct stage_request *s, struct error *err) {
   struct current_ops_wanted wanted = {.internal = doc_bool(s->argument, "idleConnections", false),
                                       .idle_cursors = doc_bool(s->argument, "idleCursors", false),
                                       .idle_sessions = doc_bool(s->argument, "idleSessions", true)};
-  current_ops(request_node(s->r), &wanted, s->docs.bson);
-  return true;
+  return current_ops(s->r, &wanted, s->docs.bson, err);
 }
 
 static bool query_stats(struct stage_request *s, struct error *err) {

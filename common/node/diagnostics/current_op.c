@@ -16,9 +16,7 @@ struct listing {
   struct bson_array array;
 };
 
-static bool append_cursor(void *ctx, const struct cursor *c) {
-  struct listing *l = ctx;
-  if (c->user) return true;
+static void append_cursor(struct listing *l, const struct cursor *c) {
   bson_t *doc = BSON_ARRAY_BEGIN_DOC(&l->array);
   BSON_APPEND_UTF8(doc, "type", "idleCursor");
   BSON_APPEND_UTF8(doc, "host", l->node->host_port);
@@ -35,7 +33,6 @@ static bool append_cursor(void *ctx, const struct cursor *c) {
   client_show_command(cursor, "originatingCommand", c->command);
   bson_append_document_end(doc, cursor);
   bson_array_end_doc(&l->array, doc);
-  return true;
 }
 
 // By MongoDB's name for its thread, which scripts look for through a router.
@@ -45,39 +42,42 @@ static void append_fsync_lock(struct listing *l) {
               BCON_INT64(l->node->own->fsync_locks), "}");
 }
 
-static void append_rows(struct node *n, const struct current_ops_wanted *w, bson_t *array) {
+static bool append_rows(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err) {
+  struct node *n = request_node(r);
   struct listing l = {.node = n, .array.bson = array};
   current_op_append(n->loop, n->host_port, w->internal, transaction_describe, array, &l.array.n);
   if (n->own->fsync_locks) append_fsync_lock(&l);
   if (w->idle_sessions) transactions_append_idle(n, array, &l.array.n);
-  if (w->idle_cursors) cursors_each(n, append_cursor, &l);
+  size_t count = 0;
+  const int64_t *ids = w->idle_cursors ? cursors_ids(n, r->op->arena, &count) : NULL;
+  for (size_t i = 0; i < count; i++) {
+    const struct cursor *c = cursor_find(n, ids[i]); // it may have ended during a yield
+    if (c && !c->user) append_cursor(&l, c);
+    if (!op_yield_if_due(r->op, err)) return false;
+  }
+  return true;
 }
 
-void current_ops(struct node *n, const struct current_ops_wanted *w, bson_t *array) {
-  if (!n->own->fsync_locks) {
-    append_rows(n, w, array);
-    return;
-  }
+bool current_ops(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err) {
+  if (!request_node(r)->own->fsync_locks) return append_rows(r, w, array, err);
   // MongoDB's backup procedure takes a cluster for locked only if every row has the field fsyncLock.
-  bson_t rows = BSON_INITIALIZER, row, marked;
-  append_rows(n, w, &rows);
-  for (bson_iter_t it = doc_iter(&rows); bson_iter_next(&it);) {
-    iter_doc(&row, &it);
-    BSON_APPEND_DOCUMENT_BEGIN(array, bson_iter_key(&it), &marked);
-    bson_concat(&marked, &row);
-    BSON_APPEND_BOOL(&marked, "fsyncLock", true);
-    bson_append_document_end(array, &marked);
+  bson_t *rows = arena_bson(r->op->arena);
+  if (!append_rows(r, w, rows, err)) return false;
+  for (bson_iter_t it = doc_iter(rows); bson_iter_next(&it);) {
+    bson_t *marked = DOC_BEGIN(array, bson_iter_key(&it));
+    bson_concat(marked, ITER_DOC(&it));
+    BSON_APPEND_BOOL(marked, "fsyncLock", true);
+    bson_append_document_end(array, marked);
   }
-  bson_destroy(&rows);
+  return true;
 }
 
 bool current_op_run(struct request *r, bson_t *reply, struct error *err) {
   bson_t *array = arena_bson(r->op->arena);
   bool all = doc_bool(r->body, "$all", false);
   struct current_ops_wanted wanted = {.internal = all, .idle_cursors = all, .idle_sessions = true};
-  current_ops(request_node(r), &wanted, array);
   if (request_node(r)->own->fsync_locks) BSON_APPEND_BOOL(reply, "fsyncLock", true);
-  return current_op_reply(r, array, reply, err);
+  return current_ops(r, &wanted, array, err) && current_op_reply(r, array, reply, err);
 }
 
 bool kill_op_run(struct request *r, bson_t *reply, struct error *err) {

@@ -9,7 +9,7 @@ struct current_ops_wanted {
   bool idle_cursors, idle_sessions;
 };
 
-// Appends a document to the empty array for each operation, and what else is wanted.
-void current_ops(struct node *n, const struct current_ops_wanted *w, bson_t *array);
+// Appends a document to the empty array for each operation, and what else is wanted. Yields among the idle cursors.
+bool current_ops(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err);
 
 #endif

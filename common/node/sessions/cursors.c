@@ -10,7 +10,7 @@
 #include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/bson/writer.h"
+#include "common/bson/edit.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/trace.h"
 #include "common/net/remote/cursor_owner.h"
@@ -357,7 +357,6 @@ struct cursor *cursor_find(const struct node *n, int64_t id) {
 struct renewal {
   const struct node *node;
   int64_t owner, now_ms;
-  struct map *held; // the set of listed ids
   struct bson_array unlisted;
   bool in_transit;
 };
@@ -366,7 +365,8 @@ static bool renew_one(void *ctx, const void *key, size_t len, void *value) {
   struct renewal *x = ctx;
   struct cursor *c = value;
   if (c->owner != x->owner) return true;
-  if (map_get(x->held, key, len)) {
+  if (c->listed) {
+    c->listed = false;
     c->renewed_ms = x->now_ms;
     c->first_reply = (struct delivery){0};
   } else if (delivery_is_pending(x->node->server, c->first_reply)) {
@@ -382,16 +382,14 @@ void cursors_renew(const struct request *r, bson_t *reply) {
   struct renewal x = {.node = request_node(r), .owner = owner_of(r), .now_ms = clock_mono_ms()};
   bson_t ids;
   if (!x.owner || !doc_doc(r->body, HELD_CURSORS_FIELD, &ids)) return;
-  x.held = map_new();
   for (bson_iter_t it = doc_iter(&ids); bson_iter_next(&it);) {
-    int64_t id = iter_i64(&it);
-    (void)map_put(x.held, &id, sizeof id, &x);
+    struct cursor *c = cursor_find(x.node, iter_i64(&it));
+    if (c && c->owner == x.owner) c->listed = true;
   }
   x.unlisted = BSON_ARRAY_BEGIN(reply, UNLISTED_CURSORS_FIELD);
   map_each(x.node->cursors->by_id, renew_one, &x);
   bson_array_end(reply, &x.unlisted);
   BSON_APPEND_BOOL(reply, CURSORS_IN_TRANSIT_FIELD, x.in_transit);
-  map_free(x.held, NULL);
 }
 
 // --- ending cursors ---
@@ -497,19 +495,16 @@ void cursors_kill_transaction(struct node *n, const uint8_t lsid[16], int64_t tx
   map_each(n->cursors->by_id, end_one, &(struct ending){n, lsid, txn_number});
 }
 
-struct visit {
-  bool (*fn)(void *ctx, const struct cursor *c);
-  void *ctx;
-};
-
-static bool visit_one(void *ctx, const void *key, size_t len, void *value) {
-  struct visit *v = ctx;
-  return v->fn(v->ctx, value);
+static bool add_id(void *ids, const void *key, size_t len, void *value) {
+  buf_add(ids, key, len);
+  return true;
 }
 
-void cursors_each(struct node *n, bool (*fn)(void *ctx, const struct cursor *c), void *ctx) {
-  struct visit v = {.fn = fn, .ctx = ctx};
-  map_each(n->cursors->by_id, visit_one, &v);
+const int64_t *cursors_ids(const struct node *n, struct arena *a, size_t *count) {
+  struct buf *ids = arena_buf(a, 0);
+  map_each(n->cursors->by_id, add_id, ids);
+  *count = ids->len / sizeof(int64_t);
+  return (const int64_t *)ids->data;
 }
 
 static bool count_untimed(void *ctx, const void *key, size_t len, void *value) {

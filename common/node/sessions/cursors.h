@@ -42,6 +42,7 @@ struct cursor {
   // A router renews the lease of its cursor (mongos/cursors/leases.h).
   int64_t owner; // identifies the router that has the lease; 0 = none
   int64_t renewed_ms;
+  bool listed;                 // the renewal that is being handled names it
   struct delivery first_reply; // zeroed when the owner is known to have the cursor's id
   struct cursor_time time;
   size_t booked;          // cursor_memory.h
@@ -86,7 +87,7 @@ void cursor_rename(struct node *n, const bson_t *reply, const char *ns);
 void cursors_expire(struct node *n);
 void cursors_kill_session(struct node *n, const uint8_t lsid[16]); // endSessions, killSessions; NULL: of all sessions
 void cursors_kill_transaction(struct node *n, const uint8_t lsid[16], int64_t txn_number); // the idle ones
-void cursors_status(const struct node *n, bson_t *out); // metrics.cursor of serverStatus
-void cursors_each(struct node *n, bool (*fn)(void *ctx, const struct cursor *c), void *ctx);
+void cursors_status(const struct node *n, bson_t *out);                           // metrics.cursor of serverStatus
+const int64_t *cursors_ids(const struct node *n, struct arena *a, size_t *count); // of all cursors, in `a`
 
 #endif
