@@ -122,7 +122,7 @@ static void count_operation(struct router *rt, const struct command *command) {
 static bool admit(void *daemon, struct request *r, struct error *err) {
   struct router *rt = daemon;
   cluster_clock_read(&rt->clock, r->body);
-  system_variables_bind(r, &rt->clock);
+  if (!system_variables_bind(r, &rt->clock, err)) return false;
   count_operation(rt, r->command);
   client_note(r, rt->host_port);
   default_max_time_apply(rt->default_max_time_ms, r);

@@ -78,7 +78,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
   cluster_clock_read(&n->clock, r->body);
-  system_variables_bind(r, &n->clock);
+  if (!system_variables_bind(r, &n->clock, err)) return false;
   client_note(r, NULL);
   // A getMore is interrupted in its handler instead, which knows whether the error needs the label of a change stream.
   if (n->own->stopping && !(flags & CMD_ANY_STATE) && command_counter(r->command) != COUNTER_GETMORE) {

@@ -1,6 +1,7 @@
 // Expressions: what is not an operator (field paths, variables, objects and arrays), and how operators and
 // their arguments are parsed and evaluated.
 #include "common/base/memory.h"
+#include "common/base/memory_budget.h"
 #include "common/bson/elements.h"
 #include "common/query/expression/expression_internal.h"
 
@@ -11,6 +12,7 @@
 #include "common/bson/path.h"
 #include "common/bson/writer.h"
 #include "common/query/expression/array_view.h"
+#include "common/query/expression/let.h"
 #include "common/query/expression/loop_invariants.h"
 #include "common/query/path_value.h"
 #include "common/query/type_names.h"
@@ -26,12 +28,15 @@ enum {
 struct let_limit {
   int64_t spent;
   unsigned first_tick;
+  struct budget *outer;
 };
 
 static bool limit_let(struct budget *b, struct error *err) {
   struct let_limit *limit = b->ctx;
   limit->spent += BUDGET_ROUND - b->left;
-  if (!memory_check(err)) return false;
+  unsigned before = budget_ticks;
+  if (!budget_look(limit->outer, err)) return false;
+  limit->first_tick += budget_ticks - before;
   return (limit->spent < LET_WORK && budget_ticks - limit->first_tick < LET_MS / BUDGET_TICK_MS) ||
          error_set(err, ERR_ExceededMemoryLimit, "the expressions of 'let' are too much work");
 }
@@ -48,9 +53,12 @@ static bool check_let_name(struct expr_parser *p, const char *name) {
 
 bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, struct error *err) {
   *values = NULL;
-  if (!let) return true;
-  // A `let` is evaluated while a command is parsed, where nobody may be let run: it has what takes some 50 ms at most.
-  struct let_limit limit = {.first_tick = budget_ticks};
+  return !let || let_evaluate_within(a, let, memory_budget_new(a), values, err);
+}
+
+bool let_evaluate_within(struct arena *a, const bson_t *let, struct budget *outer, const bson_t **values,
+                         struct error *err) {
+  struct let_limit limit = {.first_tick = budget_ticks, .outer = outer};
   struct budget budget = {.left = BUDGET_ROUND, .look = limit_let, .ctx = &limit};
   struct variables vars = {.arena = a, .no_document = true, .now_ms = clock_wall_ms(), .budget = &budget};
   vars.folding = (struct budget){.left = LET_WORK, .look = leave_unfolded};
@@ -58,6 +66,14 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
   for (bson_iter_t it = doc_iter(let); bson_iter_next(&it);) {
     struct expr_parser p = {.arena = a, .vars = &vars, .err = err};
     if (!check_let_name(&p, bson_iter_key(&it))) return false;
+    // A daemon evaluates `let` once where it may yield. The parsers then get literals, which must cost little.
+    const bson_t *spec = ITER_DOC(&it);
+    bson_iter_t operand;
+    if (BSON_ITER_HOLDS_DOCUMENT(&it) && doc_get(spec, "$literal", &operand) && bson_count_keys(spec) == 1) {
+      doc_append_iter(so_far, bson_iter_key(&it), &operand);
+      if (!budget_check(outer, err)) return false;
+      continue;
+    }
     vars.let = so_far;
     struct expression *e = expression_parse(a, bson_iter_value(&it), &vars, err);
     bson_value_t value;

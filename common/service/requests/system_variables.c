@@ -5,7 +5,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/query/expression/expression.h"
+#include "common/query/expression/let.h"
 #include "common/net/security/security.h"
 
 #define TIME "CLUSTER_TIME"
@@ -42,17 +44,22 @@ struct wanted {
   bool now, roles;
 };
 
-// Replaces the expressions by their values. If one of them fails, the command reports the error when it is parsed.
-static void append_evaluated(struct arena *a, const bson_t *let, bson_t *command) {
+// Replaces the expressions by their values. If one of them is wrong, the command reports the error when it is parsed.
+// An evaluation that was interrupted or has reached a limit fails here, because the parser would repeat it in one step.
+static bool append_evaluated(struct operation *op, const bson_t *let, bson_t *command, struct error *err) {
   const bson_t *values;
-  struct error ignored;
-  if (let_evaluate(a, let, &values, &ignored))
+  struct error why;
+  if (let_evaluate_within(op->arena, let, work_yielding(op), &values, &why))
     let_append_values(command, values);
+  else if (why.code == ERR_ExceededMemoryLimit)
+    return error_set(err, why.code, "%s", why.message);
   else
     BSON_APPEND_DOCUMENT(command, "let", let);
+  return op_check(op, err);
 }
 
-static const bson_t *bound(const struct request *r, const bson_t *command, const struct wanted *wanted) {
+static const bson_t *bound(const struct request *r, const bson_t *command, const struct wanted *wanted,
+                           struct error *err) {
   bson_t given = BSON_INITIALIZER;
   bson_iter_t it;
   if (doc_get(command, "let", &it) && !BSON_ITER_HOLDS_NULL(&it) && !doc_doc(command, "let", &given)) return command;
@@ -64,25 +71,25 @@ static const bson_t *bound(const struct request *r, const bson_t *command, const
   if (wanted->roles) append_roles(r, let);
   bson_copy_to_excluding_noinit(&given, let, ROLES, NULL);
   bson_copy_to_excluding_noinit(command, out, "let", NULL);
-  append_evaluated(r->op->arena, let, out);
-  return out;
+  return append_evaluated(r->op, let, out, err) ? out : NULL;
 }
 
-void system_variables_bind(struct request *r, const struct cluster_clock *clock) {
-  if (!command_is(r->command, TRAIT_EXPRESSIONS)) return;
+bool system_variables_bind(struct request *r, const struct cluster_clock *clock, struct error *err) {
+  if (!command_is(r->command, TRAIT_EXPRESSIONS)) return true;
   struct wanted wanted = {0};
   if (mentions(r, "$$"))
     wanted = (struct wanted){.time = mentions(r, "$$" TIME) ? &clock->time : NULL,
                              .now = mentions(r, "$$" NOW),
                              .roles = mentions(r, "$$" ROLES)};
   bson_t explained;
-  if (strcmp(r->name, "explain") != 0) {
-    r->body = bound(r, r->body, &wanted);
-  } else if (doc_doc(r->body, r->name, &explained)) {
-    bson_t *body = arena_bson(r->op->arena);
-    BSON_APPEND_DOCUMENT(body, r->name, bound(r, &explained, &wanted));
-    bson_copy_to_excluding_noinit(r->body, body, r->name, NULL);
-    r->body = body;
-    (void)doc_get(body, r->name, &r->first);
-  }
+  bool explains = !strcmp(r->name, "explain");
+  if (explains && !doc_doc(r->body, r->name, &explained)) return true;
+  const bson_t *command = bound(r, explains ? &explained : r->body, &wanted, err);
+  if (command && !explains) r->body = command;
+  if (!command || !explains) return command != NULL;
+  bson_t *body = arena_bson(r->op->arena);
+  BSON_APPEND_DOCUMENT(body, r->name, command);
+  bson_copy_to_excluding_noinit(r->body, body, r->name, NULL);
+  r->body = body;
+  return doc_get(body, r->name, &r->first);
 }

@@ -12,6 +12,7 @@
 #include "common/net/cluster_time.h"
 #include "common/service/requests/command.h"
 
-void system_variables_bind(struct request *r, const struct cluster_clock *clock); // may replace r->body
+// May replace r->body, and yields while it evaluates `let`.
+bool system_variables_bind(struct request *r, const struct cluster_clock *clock, struct error *err);
 
 #endif

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
-import { Binary } from 'mongodb';
+import { Binary, UUID } from 'mongodb';
 import { quickToo } from '../../support/environment.mjs';
 import { fails, has, logged, range, start } from '../../support/suite-cluster.mjs';
 
@@ -88,8 +88,9 @@ test('every command is logged from level 1 of its component on', async () => {
 async function countYields(client, database, command) {
   const log = level => client.db('admin').command({ setParameter: 1, logComponentVerbosity: { command: level } });
   await log(1);
-  const reply = await client.db(database).command(command).finally(() => log(-1));
-  return { reply, yields: (await logged(client, 'Slow query')).findLast(line => Object.keys(command)[0] in line.command).numYields };
+  const comment = new UUID().toString(); // the log omits large fields, even the first one
+  const reply = await client.db(database).command({ ...command, comment }).finally(() => log(-1));
+  return { reply, yields: (await logged(client, 'Slow query')).findLast(line => line.command.comment === comment).numYields };
 }
 
 test('a list of sessions yields while it parses many users', async () => {
@@ -112,6 +113,29 @@ test('a router yields while it unites many distinct values', async () => {
   const { reply, yields } = await countYields(router, 'distinct', { distinct: 'c', key: 'a' });
   assert.deepEqual(reply.values, values);
   assert(yields > 0);
+});
+
+test('refreshSessions yields while it refreshes many sessions', async () => {
+  const sessions = Array(100000).fill({ id: new UUID() });
+  assert((await countYields(sh2, 'admin', { refreshSessions: sessions })).yields > 0);
+});
+
+test('$currentOp yields while it lists many cursors, and lists them all', async () => {
+  const db = sh2.db('listed'), command = { find: 'c', filter: { _id: { $nin: range(2000) } }, batchSize: 0 };
+  await sharded('listed', documents);
+  const cursors = await Promise.all(range(200).map(async () => (await db.command(command)).cursor.id));
+  const pipeline = [{ $currentOp: { idleCursors: true } }, { $limit: 1 }];
+  assert((await countYields(sh2, 'admin', { aggregate: 1, pipeline, cursor: {} })).yields > 3);
+  assert.equal((await sh2.db('admin').aggregate([pipeline[0], { $match: { type: 'idleCursor', ns: 'listed.c' } }]).toArray()).length, cursors.length);
+  await db.command({ killCursors: 'c', cursors });
+});
+
+test('a command yields while it evaluates its let, and fails at the limit', async () => {
+  const draws = n => ({ find: 'c', let: { n: { $size: { $map: { input: { $range: [0, n] }, in: { $toString: { $rand: {} } } } } } } });
+  for (const client of [router, sh2]) {
+    assert((await countYields(client, 'admin', draws(30000))).yields > 0);
+    await fails(client.db('admin').command(draws(1000000)), 146);
+  }
 });
 
 test('$queryStats counts by shape, without values, and without names if asked', quickToo(), async () => {

@@ -2,6 +2,7 @@
 #include "json.h"
 
 #include "common/query/expression/expression.h"
+#include "common/query/expression/let.h"
 #include "common/query/values.h"
 
 // The document that every case is evaluated on.
@@ -486,6 +487,38 @@ static void let_values(void **state) {
   }
 }
 
+// Stands for a yield during which other commands use a second.
+static bool let_others_run(struct budget *b, struct error *err) {
+  ++*(int *)b->ctx;
+  budget_ticks += 1000 / BUDGET_TICK_MS;
+  return true;
+}
+
+static void let_yields(void **state) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  int turns = 0;
+  struct budget outer = {.look = let_others_run, .ctx = &turns};
+  const bson_t *values;
+  const bson_t *let = json(a, "{'n': {'$size': {'$map': {'input': {'$range': [0, 20000]}, 'in': {'$rand': {}}}}}}");
+  assert_true(let_evaluate_within(a, let, &outer, &values, NULL));
+  assert_int_equal(doc_i64(values, "n", 0), 20000);
+  assert_true(turns > 3);
+}
+
+// Each parser of a command evaluates the literals again, and it cannot yield.
+static void let_parses_no_literals(void **state) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  bson_t *given = arena_bson(a), *body = arena_bson(a), let;
+  const bson_t *values;
+  for (int i = 0; i < 10000; i++) BSON_APPEND_INT32(given, arena_printf(a, "v%d", i), i);
+  let_append_values(body, given);
+  size_t before = arena_bytes(a);
+  assert_true(doc_doc(body, "let", &let) && let_evaluate(a, &let, &values, NULL));
+  assert_true(bson_equal(values, given));
+  assert_true(arena_bytes(a) - before < 4 * given->len);
+  assert_false(let_evaluate(a, json(a, "{'v': {'$literal': 1, 'w': 2}}"), &values, NULL));
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(paths_and_literals),
@@ -499,6 +532,8 @@ int main(void) {
       cmocka_unit_test(errors),
       cmocka_unit_test(constants),
       cmocka_unit_test(let_values),
+      cmocka_unit_test(let_yields),
+      cmocka_unit_test(let_parses_no_literals),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
