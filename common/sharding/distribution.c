@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/budget.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 
@@ -180,7 +181,8 @@ static bool check_sample(const struct distribution *d, const bson_t *const *sort
   size_t possible = pieces(d), made;
   size_t step =
       BSON_MIN(d->chunk_samples ? d->chunk_samples : SAMPLES_A_CHUNK, (MOST_SAMPLES - LEAST_SAMPLES) / possible);
-  while ((made = count_chunks(sorted, n, possible, step) + count_zone_bounds(d)) < possible) possible = made;
+  for (; (made = count_chunks(sorted, n, possible, step) + count_zone_bounds(d)) < possible; possible = made)
+    if (!budget_spend(d->budget, possible, err)) return false;
   return possible == pieces(d) ||
          error_set(
              err, TOO_FEW_KEYS,
@@ -216,7 +218,7 @@ static void cut_by_hash(struct arena *a, const struct distribution *d, struct cu
 static bool find_cuts(struct arena *a, const struct distribution *d, const bson_t **sample, size_t n, struct cuts *c,
                       struct error *err) {
   *c = (struct cuts){.at = arena_alloc(a, (pieces(d) + d->n_wanted + 2 * d->n_zones + 2) * sizeof(const bson_t *))};
-  if (n) qsort(sample, n, sizeof(const bson_t *), key_order);
+  if (!budget_sort(d->budget, sample, n, sizeof(const bson_t *), key_order, err)) return false;
   if (!has_bounds(d) && !check_sample(d, sample, n, err)) return false;
   if (has_bounds(d))
     for (size_t i = 0; i < d->n_wanted; i++) c->at[c->n++] = d->wanted[i].min;
@@ -230,8 +232,7 @@ static bool find_cuts(struct arena *a, const struct distribution *d, const bson_
   }
   c->at[c->n++] = shard_key_global_min(d->key, a);
   c->at[c->n++] = shard_key_global_max(d->key, a);
-  qsort(c->at, c->n, sizeof(const bson_t *), key_order);
-  return true;
+  return budget_sort(d->budget, c->at, c->n, sizeof(const bson_t *), key_order, err);
 }
 
 // --- who gets it ---

@@ -16,6 +16,7 @@ struct distribution {
   size_t n_zones;
   struct initial_chunk *wanted; // shardDistribution: all with bounds, in order, or all without
   size_t n_wanted;
+  struct budget *budget; // for the work of distribution_chunks(), which yields if the budget does
 };
 
 // Reads numInitialChunks, numSamplesPerChunk, zones and shardDistribution of a command into *d, whose key and shards are set.

@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/work.h"
 #include "common/sharding/distribution.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/ddl/local_collection.h"
@@ -24,15 +25,14 @@ struct layout {
 static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **indexes, struct error *err) {
   struct bson_array all = {.bson = arena_bson(a)};
   const char *name = index_name_of(a, key);
-  bson_t other, *spec = arena_bson(a);
+  bson_t *spec = arena_bson(a);
   for (bson_iter_t it = doc_iter(*indexes); bson_iter_next(&it);) {
-    iter_doc(&other, &it);
-    if (!strcmp(doc_str(&other, "name", ""), name))
+    if (!strcmp(doc_str(ITER_DOC(&it), "name", ""), name))
       return error_set(err, ERR_InvalidOptions,
                        "The index %s cannot serve the new shard key: it is sparse, partial or multikey, has a "
                        "collation, or is not on every shard",
                        name);
-    bson_array_add(&all, &other);
+    bson_array_add(&all, ITER_DOC(&it));
   }
   BSON_APPEND_DOCUMENT(spec, "key", key);
   BSON_APPEND_UTF8(spec, "name", name);
@@ -135,17 +135,15 @@ static bool choose_chunks(struct operation *op, struct lead *co, struct layout *
   struct arena *a = op->arena;
   size_t wanted = distribution_sample_size(&layout->distribution), n = 0, cap = 0;
   const bson_t **sample = NULL;
-  bson_t *fields = arena_bson(a), keys, key;
+  bson_t *fields = arena_bson(a), keys;
   int64_t all = co->progress.total_documents;
   BSON_APPEND_DOUBLE(fields, "share", all > (int64_t)wanted ? (double)wanted / (double)all : 1);
   for (bool more = wanted > 0; more; more = reshard_sum_replies(co, "more") > 0) {
     if (!reshard_send_step(op, co, "sample", fields, err)) return false;
     for (size_t i = 0; i < co->shards.n; i++) {
       if (!doc_doc(co->replies[i], "keys", &keys)) continue;
-      for (bson_iter_t it = doc_iter(&keys); bson_iter_next(&it);) {
-        iter_doc(&key, &it);
-        ARENA_PUSH(a, sample, n, cap, doc_copy(a, &key));
-      }
+      for (bson_iter_t it = doc_iter(&keys); bson_iter_next(&it);)
+        ARENA_PUSH(a, sample, n, cap, doc_copy(a, ITER_DOC(&it)));
     }
   }
   return distribution_chunks(a, &layout->distribution, sample, n, &layout->chunks, &layout->n_chunks, err);
@@ -169,7 +167,7 @@ static bool read_distribution(struct operation *op, const struct lead *co, bool 
 
 bool reshard_attempt(struct operation *op, struct lead *co, struct error *err) {
   const bson_t *body = co->r->body;
-  struct layout layout = {.distribution = {.key = &layout.key}};
+  struct layout layout = {.distribution = {.key = &layout.key, .budget = work_yielding(op)}};
   bson_t key, collation;
   if (!check_tracked(co, err) || !reshard_check_sharded(co, err) || !request_required_doc(co->r, "key", &key, err) ||
       !shard_key_parse(op->arena, &key, &layout.key, err))

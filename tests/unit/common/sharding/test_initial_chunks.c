@@ -5,8 +5,10 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "common/base/budget.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/sharding/distribution.h"
 #include "common/sharding/initial_chunks.h"
 
 static void hashed_points(void **state) {
@@ -144,6 +146,33 @@ static void zones_and_holes(void **state) {
   arena_free(s.a);
 }
 
+static bool count_turn(struct budget *b, struct error *err) {
+  ++*(size_t *)b->ctx;
+  return true;
+}
+
+// A resharding sorts its sample. If a key is frequent, it then tries fewer and fewer chunks for its error message.
+static void resharding_spends_its_budget(void **state) {
+  enum { KEYS = 20000, CHUNKS = 2000, FREQUENT = 200 };
+  struct setup s;
+  set_up(&s, "{\"a\": 1}", false);
+  const bson_t **sample = arena_alloc(s.a, KEYS * sizeof(const bson_t *));
+  size_t turns = 0, n;
+  struct budget budget = {.look = count_turn, .ctx = &turns};
+  struct distribution d = {.key = &s.key, .shards = s.shards, .n_shards = 2, .n_chunks = CHUNKS, .budget = &budget};
+  struct initial_chunk *chunks;
+  struct error err;
+  for (int i = 0; i < KEYS; i++) sample[i] = doc_of_int32(s.a, "a", i * 7919 % KEYS);
+  assert_true(distribution_chunks(s.a, &d, sample, KEYS, &chunks, &n, &err));
+  check_covering(&s, chunks, n);
+  assert_true(n == CHUNKS && turns > 50);
+  turns = 0;
+  for (int i = 0; i < FREQUENT; i++) sample[i] = sample[0]; // it stays sorted
+  assert_false(distribution_chunks(s.a, &d, sample, KEYS, &chunks, &n, &err));
+  assert_true(err.code == TOO_FEW_KEYS && turns > 50);
+  arena_free(s.a);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(hashed_points),
@@ -152,6 +181,7 @@ int main(void) {
       cmocka_unit_test(hashed_key_has_one_chunk_per_shard),
       cmocka_unit_test(hashed_second_field_has_one_chunk),
       cmocka_unit_test(zones_and_holes),
+      cmocka_unit_test(resharding_spends_its_budget),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
