@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/memory_budget.h"
+#include "common/base/string_list.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/query/match/intervals.h"
@@ -375,15 +376,16 @@ static bool has_number(const char *path) {
 
 enum { MOST_LOOKS = 64 }; // at paths of a filter, each of which reads the whole of it
 
-enum { MOST_COPIED_BYTES = 16 << 20 };
+enum { MOST_COPIED_BYTES = 1 << 20 };
 
 struct search {
   struct arena *arena;
   const struct match *match;
   const struct index_form *form;
   bool hinted, found;
-  int score, looks;
-  size_t copied; // bytes of prefixes
+  int score, looks, n_seen;
+  size_t copied;                    // bytes of prefixes
+  const char *seen[MOST_LOOKS + 1]; // the paths that look_at() has tried, followed by NULL
   const bson_t *pattern;
   struct index_bounds best;
 };
@@ -444,6 +446,8 @@ static void look_at(struct search *s, const char *path) {
   const struct wildcard *w = s->form->state;
   size_t n = 0, place = bson_count_keys(w->before);
   if (!*path || !takes(w, path) || (has_number(path) && !s->hinted) || !may_look(s)) return;
+  if (string_in_list(path, s->seen)) return; // its bounds already include all of its conditions
+  s->seen[s->n_seen++] = path;
   (void)bounds_build_by(s->arena, s->match, s->form->collation, pattern_for(s, path), true, &b);
   if (!narrowness(&b.fields[place]) || !is_answered(s->arena, &b.fields[place])) return;
   add_variants(s->arena, "", path, paths, &n, MOST);

@@ -1,12 +1,15 @@
 // Bounds: texts for known filters, and, for random filters and documents, that no matching document is outside.
 #include "json.h"
 
+#include "common/base/budget.h"
 #include "common/base/fast_hash.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/index_keys.h"
 #include "common/bson/key.h"
 #include "common/bson/collation.h"
 #include "common/query/index/wildcard.h"
 #include "common/query/match/bounds_checker.h"
+#include "common/query/match/match_part.h"
 #include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 
@@ -349,6 +352,52 @@ static void wildcards_give_up(void **state) {
   assert_true(wildcard_bounds(a, match_parse(a, many, NULL, NULL), &form, false, &pattern, &b));
 }
 
+// Returns the bytes that a wildcard index allocates to bound a filter, which measure its work.
+static size_t wildcard_work(struct arena *a, const bson_t *filter) {
+  struct arena *own __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct index_form form;
+  struct index_bounds b;
+  const bson_t *pattern;
+  assert_true(index_form_read(a, json(a, "{'key': {'$**': 1}}"), &form, NULL));
+  assert_true(wildcard_bounds(own, match_parse(a, filter, NULL, NULL), &form, false, &pattern, &b));
+  return arena_bytes(own);
+}
+
+static void wildcards_bound_a_path_once(void **state) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct bson_array values = {.bson = arena_bson(a)}, conditions = {.bson = arena_bson(a)};
+  for (int i = 0; i < 10000; i++) bson_array_add_value(&values, value_int64(i));
+  const bson_t *in = ARENA_BCON(a, "a", "{", "$in", BCON_ARRAY(values.bson), "}");
+  for (int i = 0; i < 60; i++) bson_array_add(&conditions, ARENA_BCON(a, "a", "{", "$gt", BCON_INT32(-i), "}"));
+  bson_array_add(&conditions, in);
+  assert_true(wildcard_work(a, ARENA_BCON(a, "$and", BCON_ARRAY(conditions.bson))) < 3 * wildcard_work(a, in));
+}
+
+static void wildcards_copy_a_long_prefix_few_times(void **state) {
+  enum { NAME = 1000000 };
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  bson_t *fields = arena_bson(a);
+  for (int i = 0; i < 100; i++) BSON_APPEND_INT32(fields, arena_printf(a, "f%d", i), i);
+  const char *name = arena_printf(a, "x%0*d", NAME, 0);
+  assert_true(wildcard_work(a, ARENA_BCON(a, name, "{", "$elemMatch", BCON_DOCUMENT(fields), "}")) < 12 * NAME);
+}
+
+// After 150 ms, the planner keeps the first path, although the second one has narrower bounds.
+static void late_planning_tries_no_more_paths(void **state) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct index_form form;
+  struct index_bounds b;
+  const bson_t *pattern;
+  assert_true(index_form_read(a, json(a, "{'key': {'$**': 1}}"), &form, NULL));
+  const struct match *m = match_parse(a, json(a, "{'a': {'$gt': 1}, 'b': {'$in': [1, 2]}}"), NULL, NULL);
+  for (unsigned ms = 100; ms <= 150; ms += 50) {
+    match_begin_planning(m);
+    budget_ticks += ms / BUDGET_TICK_MS;
+    assert_true(wildcard_bounds(a, m, &form, false, &pattern, &b));
+    assert_true(doc_has(pattern, ms < 150 ? "b" : "a"));
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(texts),
@@ -358,6 +407,9 @@ int main(void) {
       cmocka_unit_test(random_bounds),
       cmocka_unit_test(random_forms),
       cmocka_unit_test(wildcards_give_up),
+      cmocka_unit_test(wildcards_bound_a_path_once),
+      cmocka_unit_test(wildcards_copy_a_long_prefix_few_times),
+      cmocka_unit_test(late_planning_tries_no_more_paths),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
