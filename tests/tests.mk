@@ -77,6 +77,7 @@ REPLACED_test_remote_logs := feed_locate feed_run feed_open connections_call con
 REPLACED_test_router_records := clock_mono_us operation_serves_client
 REPLACED_test_read_ahead := memory_spare
 REPLACED_test_cache_memory := memory_spare
+REPLACED_test_sort := collation_append_key collation_compare
 REPLACED_test_retries := session_answer
 REPLACED_test_client_call := operation_serves_client operation_request
 REPLACED_test_watch_writer := clock_mono_ms op_sleep op_parallel op_in_batches writer_call connections_call ranges_owner ranges_check_drop

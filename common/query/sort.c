@@ -8,7 +8,6 @@
 #include "common/bson/compare.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
-#include "common/bson/path.h"
 #include "common/query/values.h"
 
 static bool parse_direction(struct arena *a, const bson_iter_t *at, bool *descending, int *kind, struct error *err) {
@@ -159,21 +158,29 @@ static bool is_same_place(const bson_value_t *a, const bson_value_t *b) {
   }
 }
 
+struct search_field {
+  // A field outside an inner array comes again with each of its elements, so its last comparison is kept.
+  bson_value_t last;
+  int order;
+  // Under a collation, comparing with a long string can read all of it each time, so sort keys are compared instead.
+  struct buf best_key; // empty until it is needed
+};
+
 struct search {
   const struct sort *sort;
   bson_value_t *best; // the least key so far
   bool any;
   enum sort_key_fault fault;
-  // Under a collation, comparing with a long string can read all of it each time, so sort keys are compared instead.
-  struct buf *best_keys; // one for each field; empty until it is needed
+  struct search_field *fields;
   struct buf key;
 };
 
 static int compare_with_best(struct search *x, size_t i, const bson_value_t *v) {
+  enum { SHORT_BYTES = 64 };
   const struct collation *c = x->sort->collation;
-  if (is_same_place(v, &x->best[i])) return 0;
-  if (!c) return value_compare(v, &x->best[i]);
-  struct buf *best = &x->best_keys[i];
+  if (!c || (x->best[i].value_type == BSON_TYPE_UTF8 && x->best[i].value.v_utf8.len <= SHORT_BYTES))
+    return value_compare_by(c, v, &x->best[i]);
+  struct buf *best = &x->fields[i].best_key;
   if (!best->len) key_append_by(c, best, &x->best[i], false);
   buf_clear(&x->key);
   key_append_by(c, &x->key, v, false);
@@ -183,12 +190,15 @@ static int compare_with_best(struct search *x, size_t i, const bson_value_t *v) 
 static void consider(struct search *x, const struct cursor *at) {
   int order = x->any ? 0 : -1;
   for (size_t i = 0; !order && i < x->sort->n; i++) {
-    order = compare_with_best(x, i, &at[i].value);
-    if (x->sort->fields[i].descending) order = -order;
+    struct search_field *f = &x->fields[i];
+    if (!is_same_place(&at[i].value, &f->last)) f->order = compare_with_best(x, i, &at[i].value);
+    f->last = at[i].value;
+    order = x->sort->fields[i].descending ? -f->order : f->order;
   }
   for (size_t i = 0; order < 0 && i < x->sort->n; i++) {
-    if (!is_same_place(&at[i].value, &x->best[i])) buf_clear(&x->best_keys[i]);
-    x->best[i] = at[i].value;
+    if (!is_same_place(&at[i].value, &x->best[i])) buf_clear(&x->fields[i].best_key);
+    x->best[i] = x->fields[i].last = at[i].value;
+    x->fields[i].order = 0;
   }
   x->any = true;
 }
@@ -277,11 +287,11 @@ enum sort_key_fault sort_key_of(const struct sort *s, const bson_t *doc, bson_va
     arrays |= value_is_array(&at[i].value);
   }
   if (fault != SORT_KEY_FINE || !arrays) return fault;
-  struct buf best_keys[s->n];
-  memset(best_keys, 0, sizeof best_keys);
-  struct search x = {.sort = s, .best = key, .best_keys = best_keys};
+  struct search_field fields[s->n];
+  memset(fields, 0, sizeof fields);
+  struct search x = {.sort = s, .best = key, .fields = fields};
   expand(&x, at, is_element);
-  for (size_t i = 0; s->collation && i < s->n; i++) buf_free(&best_keys[i]);
+  for (size_t i = 0; s->collation && i < s->n; i++) buf_free(&fields[i].best_key);
   buf_free(&x.key);
   return x.fault;
 }

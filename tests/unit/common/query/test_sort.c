@@ -1,6 +1,8 @@
 // Sort patterns, sort keys, the sorter.
 #include "json.h"
 
+#include "common/bson/collation.h"
+#include "common/bson/doc_array.h"
 #include "common/query/sort.h"
 
 static struct sort *parse(struct arena *a, const char *pattern) {
@@ -127,10 +129,49 @@ static void limits(void **state) {
   assert_code("more than 100 MiB", &err, ERR_QueryExceededMemoryLimitNoDiskUseAllowed, NULL);
 }
 
+static size_t keys_made, bytes_collated;
+
+typeof(collation_append_key) __real_collation_append_key, __wrap_collation_append_key;
+void __wrap_collation_append_key(const struct collation *c, const char *s, size_t n, struct buf *to) {
+  keys_made++;
+  bytes_collated += n;
+  __real_collation_append_key(c, s, n, to);
+}
+
+typeof(collation_compare) __real_collation_compare, __wrap_collation_compare;
+int __wrap_collation_compare(const struct collation *c, const char *a, size_t na, const char *b, size_t nb) {
+  bytes_collated += na + nb;
+  return __real_collation_compare(c, a, na, b, nb);
+}
+
+// The long string comes again with each element of the array beside it, whether it is the least one or not.
+static void long_strings_are_collated_once(void **state) {
+  enum { LONG = 10000, ELEMENTS = 1000 };
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  const char *text = arena_printf(a, "m%0*d", LONG, 0);
+  struct bson_array many = {.bson = arena_bson(a)};
+  for (int i = ELEMENTS; i > 0; i--) bson_array_add_value(&many, value_str(arena_printf(a, "y%04d", i)));
+  const struct collation *c;
+  assert_true(collation_parse(a, json(a, "{'locale': 'fr'}"), &c, NULL));
+  struct sort *s = parse(a, "{'a.x': 1, 'a.y': 1}");
+  sort_collate(s, c);
+  for (int wins = 0; wins < 2; wins++) {
+    bson_t *doc = arena_bson(a), *key = arena_bson(a);
+    BCON_APPEND(doc, "a", "[", "{", "x", BCON_UTF8(wins ? "Z" : "a"), "y", "z", "}", "{", "x", BCON_UTF8(text), "y",
+                BCON_ARRAY(many.bson), "}", "]");
+    keys_made = bytes_collated = 0;
+    sort_key_values(s, doc, key);
+    assert_string_equal(doc_str(key, "0", ""), wins ? text : "a");
+    assert_string_equal(doc_str(key, "1", ""), wins ? "y0001" : "z");
+    assert_true(bytes_collated >= LONG && bytes_collated < 3 * LONG);
+    assert_int_equal(keys_made, 0); // a comparison with a short string needs none
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(keys),    cmocka_unit_test(errors), cmocka_unit_test(orders_agree),
-      cmocka_unit_test(sorting), cmocka_unit_test(limits),
+      cmocka_unit_test(sorting), cmocka_unit_test(limits), cmocka_unit_test(long_strings_are_collated_once),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
