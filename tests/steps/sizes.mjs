@@ -8,7 +8,7 @@ import { until } from '../support/wait.mjs';
 
 const { values: options, positionals: wanted } = parseArgs({ allowPositionals: true, options: { scale: { type: 'string', default: '1' }, limit: { type: 'string', default: '250' } } });
 const scaled = n => Math.round(n * Number(options.scale)), range = (n, make) => Array.from({ length: n }, (_, i) => make(i));
-const MANY = scaled(200000), mix = i => i * 2654435761 % 1000003, small = i => ({ _id: i, k: mix(i) });
+const MANY = scaled(200000), mix = i => i * 6180339 % 10000019, small = i => ({ _id: i, k: mix(i) });
 
 async function load(c, n, make, session) {
   for (let i = 0; i < n; i += 10000) await c.insertMany(range(Math.min(10000, n - i), j => make(i + j)), { session });
@@ -41,12 +41,12 @@ const cases = {
     await db.command({ collMod: 'c', index: { keyPattern: { k: 1 }, prepareUnique: true } });
     await db.command({ collMod: 'c', index: { keyPattern: { k: 1 }, unique: true }, dryRun: true });
     await admin({ shardCollection: ns, key: { k: 1 } });
-    await admin({ moveRange: ns, min: { k: 5e5 }, max: { k: new MaxKey() }, toShard: 'sh2', waitForDelete: true });
+    await admin({ moveRange: ns, min: { k: 5e6 }, max: { k: new MaxKey() }, toShard: 'sh2', waitForDelete: true });
     await db.command({ checkMetadataConsistency: 1, checkIndexes: true });
     await admin({ analyzeShardKey: ns, key: { k: 1 }, readWriteDistribution: false });
     await c.aggregate([{ $sortByCount: '$k' }, { $skip: MANY }]).toArray();
     await c.aggregate([{ $sample: { size: MANY } }, { $count: 'n' }]).toArray();
-    await c.deleteMany({ k: { $lt: 9e5 } });
+    await c.deleteMany({ k: { $lt: 9e6 } });
   },
   async 'a large transaction'({ client, c }) {
     await c.createIndex({ k: 1 });
