@@ -102,8 +102,7 @@ static bool may_come_this_way(const struct request *r, const bson_t *user) {
       !doc_doc(user, "inheritedAuthenticationRestrictions", &inherited) || !restrictions_met(&list, &client, &server))
     return false;
   for (bson_iter_t it = doc_iter(&inherited); bson_iter_next(&it);) {
-    iter_doc(&list, &it);
-    if (!restrictions_met(&list, &client, &server)) return false;
+    if (!restrictions_met(ITER_DOC(&it), &client, &server)) return false;
   }
   return true;
 }

@@ -79,8 +79,7 @@ static bson_value_t elements_from(struct application *x, const bson_value_t *arr
 
 static bson_value_t apply_slice(struct application *x, const struct projection_node *n, const bson_value_t *v) {
   if (!value_is_array(v) || x->nested_arrays) return *v;
-  int64_t size = 0, first = n->skip, count = n->limit;
-  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) size++;
+  int64_t size = (int64_t)value_count(v), first = n->skip, count = n->limit;
   if (count < 0) { // the last ones; "[skip, limit]" has no negative limit
     first = count <= -size ? 0 : size + count;
     count = size;

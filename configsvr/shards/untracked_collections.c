@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "configsvr/catalog/catalog_read.h"
 #include "configsvr/shards/shard_sets.h"
 
@@ -11,14 +12,12 @@ enum { TIMEOUT_MS = 2000 };
 
 bool untracked_collections_each(struct operation *op, struct config_server *cs, const char *shard, const char *db,
                                 void (*fn)(void *ctx, const char *ns), void *ctx, struct error *err) {
-  bson_t *body = arena_bson(op->arena), cursor, batch, collection;
+  bson_t *body = arena_bson(op->arena), collection;
   const bson_t *reply, *row;
   BCON_APPEND(body, "listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "filter", "{", "type", "collection",
               "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!shard_call_for(op, cs, shard, db, body, TIMEOUT_MS, &reply, err)) return false;
-  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
-  for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
-    iter_doc(&collection, &it);
+  for (struct array_reader listed = array_at(reply, "cursor.firstBatch"); array_next_doc(&listed, &collection);) {
     const char *name = doc_str(&collection, "name", "");
     if (!strncmp(name, "system.", strlen("system."))) continue;
     const char *ns = arena_printf(op->arena, "%s.%s", db, name);

@@ -265,12 +265,11 @@ bool sampled_queries(struct request *r, const bson_value_t *argument, const bson
                      struct error *err) {
   enum { NO_OBJECT = 6876000 };
   struct router *rt = router_of(r);
-  bson_t *filter = arena_bson(r->op->arena), options;
+  bson_t *filter = arena_bson(r->op->arena);
   bson_iter_t ns;
   if (argument->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, NO_OBJECT, "$listSampledQueries must take a nested object");
-  doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
-  if (doc_get(&options, "namespace", &ns)) {
+  if (doc_get(VALUE_DOC(argument), "namespace", &ns)) {
     if (!BSON_ITER_HOLDS_UTF8(&ns))
       return error_set(err, ERR_TypeMismatch, "'namespace' of $listSampledQueries must be a string");
     doc_append_iter(filter, "ns", &ns);

@@ -22,16 +22,15 @@ static void append_bounds(struct arena *a, const bson_t *series, const bson_t *b
 static const bson_t *translated(const struct request *r, const char *ns, const bson_t *series) {
   static const char *const keys[] = {"middle", "find", "min", "max", "keyPattern", NULL};
   struct arena *a = r->op->arena;
-  bson_t *body = arena_bson(a), value;
+  bson_t *body = arena_bson(a);
   bson_iter_t it;
   BSON_APPEND_UTF8(body, r->name, ns);
   for (bool more = bson_iter_init(&it, r->body) && bson_iter_next(&it); more && bson_iter_next(&it);) {
     const char *field = bson_iter_key(&it);
-    iter_doc(&value, &it);
     if (BSON_ITER_HOLDS_DOCUMENT(&it) && string_in_list(field, keys))
-      BSON_APPEND_DOCUMENT(body, field, buckets_key_of_series(a, series, &value));
+      BSON_APPEND_DOCUMENT(body, field, buckets_key_of_series(a, series, ITER_DOC(&it)));
     else if (BSON_ITER_HOLDS_ARRAY(&it) && strcmp(field, "bounds") == 0)
-      append_bounds(a, series, &value, body);
+      append_bounds(a, series, ITER_DOC(&it), body);
     else
       doc_append_iter(body, NULL, &it);
   }

@@ -146,9 +146,8 @@ static bool plan_job(struct aggregate_job *j, const bson_t *let, struct error *e
   if (!dispatch_local(router_of(r)->dispatcher, r->op, r->db, list, answer, &ignored) || !bson_iter_init(&it, answer) ||
       !bson_iter_find_descendant(&it, "cursor.firstBatch.0.options", &options))
     return false;
-  iter_doc(&own, &options);
   *err = (struct error){0};
-  return aggregate_plan(r->op, a, &j->stages, let, doc_copy(a, &own), &j->plan, err);
+  return aggregate_plan(r->op, a, &j->stages, let, doc_copy(a, ITER_DOC(&options)), &j->plan, err);
 }
 
 bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {

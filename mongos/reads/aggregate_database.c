@@ -37,14 +37,13 @@ static bool documents_rows(struct operation *op, struct arena *a, const bson_val
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   struct expression *e = vars != NULL ? expression_parse(a, argument, vars, err) : NULL;
   bson_value_t value;
-  bson_t empty = BSON_INITIALIZER, array;
+  bson_t empty = BSON_INITIALIZER;
   if (vars != NULL) work_yields(op, variables_budget(vars), NULL, NULL);
   if (e == NULL || !expression_eval(e, a, &empty, &value, err)) return false;
   if (value.value_type != BSON_TYPE_ARRAY) {
     return error_set(err, 5858203, "an array is expected for $documents, found: %s", value_text(a, &value));
   }
-  doc_view(&array, value.value.v_doc.data, value.value.v_doc.data_len);
-  return rows_of_array(a, &array, out) ||
+  return rows_of_array(a, VALUE_DOC(&value), out) ||
          error_set(err, 40228, "$documents: every element of the array must be an object");
 }
 
@@ -80,9 +79,8 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
   if (strcmp(stage, "$currentOp") == 0) {
     if (!admin_only(r, "$currentOp", ERR_InvalidNamespace, err) || !current_op_check_options(argument, err))
       return false;
-    bson_t *array = arena_bson(r->op->arena), options;
-    doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
-    return current_operations(r, &options, array, err) && rows_of_array(r->op->arena, array, out);
+    bson_t *array = arena_bson(r->op->arena);
+    return current_operations(r, VALUE_DOC(argument), array, err) && rows_of_array(r->op->arena, array, out);
   }
   if (strcmp(stage, "$listClusterCatalog") == 0) {
     bson_t *array = arena_bson(r->op->arena);

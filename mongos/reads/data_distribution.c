@@ -27,12 +27,9 @@ static struct target *all_targets(struct arena *a, const struct placement *p, co
 
 // The storageStats of a reply's only document.
 static bool storage_stats(const bson_t *reply, bson_t *stats) {
-  bson_t cursor, batch;
-  bson_iter_t it;
-  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return false;
-  if (!doc_first(&batch, &it)) return false;
-  const bson_t *row = ITER_DOC(&it);
-  return doc_doc(row, "storageStats", stats);
+  struct array_reader batch = array_at(reply, "cursor.firstBatch");
+  bson_t row;
+  return array_next_doc(&batch, &row) && doc_doc(&row, "storageStats", stats);
 }
 
 static void add_shard(struct bson_array *array, const char *shard, int64_t orphans, int64_t owned, double average) {

@@ -33,15 +33,14 @@ static bool resolve(struct request *r, const char **name, struct error *err) {
 static bool append_resolved(struct request *r, const bson_t *doc, const char *field, bson_t *out, struct error *err);
 
 static bool append_list(struct request *r, const bson_iter_t *array, bson_t *out, struct error *err) {
-  bson_t *list = arena_bson(r->op->arena), element;
+  bson_t *list = arena_bson(r->op->arena);
   for (bson_iter_t it = iter_children(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
       doc_append_iter(list, NULL, &it);
       continue;
     }
     bson_t *resolved = arena_bson(r->op->arena);
-    iter_doc(&element, &it);
-    if (!append_resolved(r, &element, "shard", resolved, err)) return false;
+    if (!append_resolved(r, ITER_DOC(&it), "shard", resolved, err)) return false;
     BSON_APPEND_DOCUMENT(list, bson_iter_key(&it), resolved);
   }
   doc_append_array(out, bson_iter_key(array), list);

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
@@ -119,12 +120,8 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
 }
 
 static bool first_document(const bson_t *reply, bson_t *doc) {
-  bson_t cursor, batch;
-  bson_iter_t it;
-  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return false;
-  if (!doc_first(&batch, &it)) return false;
-  iter_doc(doc, &it);
-  return true;
+  struct array_reader batch = array_at(reply, "cursor.firstBatch");
+  return array_next_doc(&batch, doc);
 }
 
 // {_id, shard key} with dotted names for dotted paths, as conditions of a filter take them.

@@ -30,13 +30,11 @@ static void refuse_upsert_in_transaction(const struct execution *x, struct error
 
 // The error documents of a reply, by the child's numbers. They point into the reply, and are zero where there is none.
 static bson_value_t *errors_by_number(struct execution *x, const struct batch_child *c, const bson_t *reply) {
-  bson_t list, entry;
-  bson_iter_t it;
-  if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list)) return NULL;
+  bson_t list;
+  if (!doc_doc(reply, "writeErrors", &list)) return NULL;
   bson_value_t *errors = arena_zalloc(x->r->op->arena, c->n * sizeof *errors);
-  while (bson_iter_next(&it)) {
-    iter_doc(&entry, &it);
-    int64_t index = doc_i64(&entry, "index", -1);
+  for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {
+    int64_t index = doc_i64(ITER_DOC(&it), "index", -1);
     if (index >= 0 && (size_t)index < c->n) errors[index] = *bson_iter_value(&it);
   }
   return errors;
@@ -45,12 +43,10 @@ static bson_value_t *errors_by_number(struct execution *x, const struct batch_ch
 // Returns NULL if `found` is no error document, and otherwise fills and returns `e`.
 static const struct error *parse_error(struct execution *x, const bson_value_t *found, struct error *e) {
   if (found->value_type != BSON_TYPE_DOCUMENT) return NULL;
-  bson_t entry;
   int64_t index;
   // A batch can have 100,000 errors. Even an interrupted command must learn what the shard has done, so it continues.
   (void)op_yield_if_due(x->r->op, NULL);
-  doc_view(&entry, found->value.v_doc.data, found->value.v_doc.data_len);
-  write_error_parse(x->r->op->arena, &entry, &index, e);
+  write_error_parse(x->r->op->arena, VALUE_DOC(found), &index, e);
   refuse_upsert_in_transaction(x, e);
   return e;
 }

@@ -212,16 +212,15 @@ static bool check_database(struct operation *op, struct check *c, struct error *
 
 static void keep_repeated(struct arena *a, struct check *c) {
   struct map *before = map_in_arena(a);
-  bson_t doc;
   for (bson_iter_t it = doc_iter(c->found.bson); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    (void)map_put(before, bson_get_data(&doc), doc.len, c);
+    const bson_t *doc = ITER_DOC(&it);
+    (void)map_put(before, bson_get_data(doc), doc->len, c);
   }
   bson_reinit(c->found.bson);
   c->found = (struct bson_array){.bson = c->found.bson};
   for (bson_iter_t it = doc_iter(c->findings.bson); bson_iter_next(&it);) {
-    iter_doc(&doc, &it);
-    if (!c->passes || map_get(before, bson_get_data(&doc), doc.len)) bson_array_add(&c->found, &doc);
+    const bson_t *doc = ITER_DOC(&it);
+    if (!c->passes || map_get(before, bson_get_data(doc), doc->len)) bson_array_add(&c->found, doc);
   }
 }
 

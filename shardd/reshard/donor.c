@@ -180,11 +180,10 @@ static bool send_stored_records(struct operation *op, struct donor *d, struct er
   if (d->defers_records) return true;
   if (!d->records && !begin_records(d, err)) return false;
   while (!d->records_read && next_if_time_remains(d)) {
-    bson_t *page = arena_bson(d->scratch), record;
+    bson_t *page = arena_bson(d->scratch);
     d->records_read = !session_scan_next(d->records, page);
     for (bson_iter_t it = doc_iter(page); bson_iter_next(&it);) {
-      iter_doc(&record, &it);
-      if (!send_record(op, d, &record, err)) return false;
+      if (!send_record(op, d, ITER_DOC(&it), err)) return false;
     }
     if (!op_yield_if_due(op, err)) return false;
   }

@@ -110,8 +110,7 @@ static bool visit_stage(const struct graph *g, const char *db, const char *name,
   const bson_t *doc = VALUE_DOC(argument);
   if (!strcmp(name, "$facet") || !strcmp(name, "$_internalFacetParts") || !strcmp(name, "$_internalFacetMerge")) {
     for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
-      iter_doc(&stages, &it);
-      if (!visit_stages(g, db, &stages, depth)) return false;
+      if (!visit_stages(g, db, ITER_DOC(&it), depth)) return false;
     }
   }
   if (reads && (doc_value(doc, "from", &from) || doc_value(doc, "coll", &from)) && !visit_named(g, db, &from, depth))

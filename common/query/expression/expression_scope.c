@@ -111,8 +111,7 @@ static bool parse_let(struct expr_parser *p, struct expression *e, const bson_va
   if (!value_is_doc(&f[0].value)) {
     return error_set(p->err, ERR_FailedToParse, "invalid parameter: expected an object (vars)");
   }
-  size_t n = 0, bound = 0;
-  for (bson_iter_t it = value_elements(&f[0].value); bson_iter_next(&it);) n++;
+  size_t n = value_count(&f[0].value), bound = 0;
   e->n = n + 1;
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
   size_t i = 0;

@@ -64,33 +64,20 @@ bool bounds_join_ranges(const struct index_bounds *b, size_t limit) {
   return affordable_ranges(b, limit) < bounds_range_count(b);
 }
 
-// The lowest key of a range: `prefix`, the start of field m's interval from, and, as long as the starts are inclusive,
-// the starts of the fields behind it. key: memory for the work, from call to call.
-static struct key range_low(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
-                            const struct interval *from, struct buf *key) {
+// The lowest key of a range, or its end if `high` is set: `prefix`, that bound of field m's interval `at`, and, as long
+// as the bounds are inclusive, those of the fields behind it. key: memory for the work, from call to call.
+static struct key range_bound(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
+                              const struct interval *at, bool high, struct buf *key) {
   buf_set(key, prefix->data, prefix->len);
   bool inclusive = true;
   for (size_t i = m; i < b->n_fields && inclusive; i++) {
     const struct field_bounds *f = &b->fields[i];
-    const bson_value_t *v = scan_start(f, i == m ? from : in_scan_order(f, 0), &inclusive);
-    key_append(key, v, f->direction < 0);
+    const struct interval *own = i == m ? at : in_scan_order(f, high ? f->n - 1 : 0);
+    key_append(key, (high ? scan_end : scan_start)(f, own, &inclusive), f->direction < 0);
   }
-  struct key low = key_copy(a, key);
-  // An exclusive start: behind every key that begins so.
-  return inclusive ? low : key_prefix_end(a, low);
-}
-
-static struct key range_high(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
-                             const struct interval *to, struct buf *key) {
-  buf_set(key, prefix->data, prefix->len);
-  bool inclusive = true;
-  for (size_t i = m; i < b->n_fields && inclusive; i++) {
-    const struct field_bounds *f = &b->fields[i];
-    const bson_value_t *v = scan_end(f, i == m ? to : in_scan_order(f, f->n - 1), &inclusive);
-    key_append(key, v, f->direction < 0);
-  }
-  struct key high = key_copy(a, key);
-  return inclusive ? key_prefix_end(a, high) : high;
+  struct key bound = key_copy(a, key);
+  // An exclusive start and an inclusive end lie behind every key that begins so.
+  return inclusive == high ? key_prefix_end(a, bound) : bound;
 }
 
 size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t *pattern, size_t limit,
@@ -108,9 +95,9 @@ size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t
     const struct field_bounds *f = m < b->n_fields ? &b->fields[m] : NULL;
     const struct interval *from = f ? in_scan_order(f, first) : NULL;
     bool point = first == last && m + 1 == b->n_fields && interval_is_point(from); // both its ends are one key
-    (*out)[i].low = range_low(a, b, &prefix, m, from, &key);
+    (*out)[i].low = range_bound(a, b, &prefix, m, from, false, &key);
     (*out)[i].high = point ? key_prefix_end(a, (*out)[i].low)
-                           : range_high(a, b, &prefix, m, f ? in_scan_order(f, last) : NULL, &key);
+                           : range_bound(a, b, &prefix, m, f ? in_scan_order(f, last) : NULL, true, &key);
   }
   return n;
 }

@@ -53,13 +53,12 @@ static bool own_list(struct catalog_listing *l, const char *db, bson_t *body, co
 }
 
 static bool list_database(struct catalog_listing *l, const char *db, struct error *err) {
-  bson_t *body = arena_bson(l->r->op->arena), listed;
+  bson_t *body = arena_bson(l->r->op->arena);
   bson_iter_t it;
   BCON_APPEND(body, "listCollections", BCON_INT32(1), "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!own_list(l, db, body, "cursor.firstBatch", &it, err)) return false;
   while (bson_iter_next(&it)) {
-    iter_doc(&listed, &it);
-    if (!append_collection(l, db, &listed, err)) return false;
+    if (!append_collection(l, db, ITER_DOC(&it), err)) return false;
   }
   return true;
 }
@@ -67,20 +66,18 @@ static bool list_database(struct catalog_listing *l, const char *db, struct erro
 bool catalog_listing_run(struct catalog_listing *l, const bson_value_t *options, struct error *err) {
   enum { NO_OBJECT = 9621302 };
   struct arena *a = l->r->op->arena;
-  bson_t *body = arena_bson(a), fields, database;
+  bson_t *body = arena_bson(a);
   bson_iter_t it;
   if (options->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, NO_OBJECT, "$listClusterCatalog must take an object but found: $listClusterCatalog: %s",
                      value_text(a, options));
-  doc_view(&fields, options->value.v_doc.data, options->value.v_doc.data_len);
-  if (!read_options(&fields, l, err)) return false;
+  if (!read_options(VALUE_DOC(options), l, err)) return false;
   if (strcmp(l->r->db, "admin") != 0) return list_database(l, l->r->db, err);
   BSON_APPEND_INT32(body, "listDatabases", 1);
   BSON_APPEND_BOOL(body, "nameOnly", true);
   if (!own_list(l, "admin", body, "databases", &it, err)) return false;
   while (bson_iter_next(&it)) {
-    iter_doc(&database, &it);
-    if (!list_database(l, doc_str(&database, "name", ""), err)) return false;
+    if (!list_database(l, doc_str(ITER_DOC(&it), "name", ""), err)) return false;
   }
   return true;
 }

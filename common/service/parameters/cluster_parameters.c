@@ -103,7 +103,7 @@ bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *rep
 }
 
 bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t time, struct error *err) {
-  bson_t *body = arena_bson(r->op->arena), named, given;
+  bson_t *body = arena_bson(r->op->arena), named;
   bson_iter_t it;
   iter_doc(&named, &r->first);
   const struct cluster_parameter *p = find(doc_first(&named, &it) ? bson_iter_key(&it) : "", err);
@@ -111,8 +111,7 @@ bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t tim
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_BadValue, "Cluster parameter value must be an object");
   if (bson_count_keys(&named) > 1)
     return error_set(err, ERR_InvalidOptions, "setClusterParameter sets one parameter at a time");
-  iter_doc(&given, &it);
-  const bson_t *doc = document_of(r->op->arena, p, time, &given, err);
+  const bson_t *doc = document_of(r->op->arena, p, time, ITER_DOC(&it), err);
   if (!doc) return false;
   BCON_APPEND(body, "findAndModify", CLUSTER_PARAMETERS, "query", "{", "_id", p->name, "}", "update",
               BCON_DOCUMENT(doc), "upsert", BCON_BOOL(true));

@@ -254,13 +254,12 @@ static bool parse_entry(struct parser *p, const bson_t *entry, int depth) {
 
 static bool parse_list(struct parser *p, const bson_t *holder, int depth) {
   bson_iter_t list, it;
-  bson_t entry;
   if (depth > MAX_NESTING) return error_set(p->err, ERR_FailedToParse, "applyOps is nested too deeply");
   if (!doc_get(holder, "applyOps", &list) || !BSON_ITER_HOLDS_ARRAY(&list) || !bson_iter_recurse(&list, &it))
     return error_set(p->err, ERR_TypeMismatch, "applyOps needs an array of operations");
   for (; bson_iter_next(&it); p->position += depth == 0) {
-    iter_doc(&entry, &it);
-    if (!parse_entry(p, arena_bson_view(p->arena, bson_get_data(&entry), entry.len), depth)) return false;
+    const bson_t *entry = ITER_DOC(&it);
+    if (!parse_entry(p, arena_bson_view(p->arena, bson_get_data(entry), entry->len), depth)) return false;
   }
   return true;
 }

@@ -251,16 +251,13 @@ static bool add_merge_objects(struct accumulator *a, const bson_value_t *v, stru
   if (!value_is_doc(v)) {
     return error_set(err, 5911200, "$mergeObjects only supports objects");
   }
-  bson_t fields;
-  doc_view(&fields, v->value.v_doc.data, v->value.v_doc.data_len);
-  (void)bson_concat(a->list, &fields);
+  (void)bson_concat(a->list, VALUE_DOC(v));
   if (a->list->len > 2 * a->joined + WORTH_IT) {
     struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
     bson_value_t joined = join_fields(a, scratch);
     if (!budget_check(a->call ? a->call->budget : NULL, err)) return false;
-    doc_view(&fields, joined.value.v_doc.data, joined.value.v_doc.data_len);
     bson_reinit(a->list);
-    (void)bson_concat(a->list, &fields);
+    (void)bson_concat(a->list, VALUE_DOC(&joined));
     a->joined = a->list->len;
   }
   a->bytes = a->list->len;

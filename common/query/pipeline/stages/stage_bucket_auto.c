@@ -68,13 +68,11 @@ static bool parse_granularity(struct stage_parser *p, struct bucket_auto *b, con
 }
 
 static bool parse_output(struct stage_parser *p, struct bucket_auto *b, const bson_value_t *v) {
-  size_t n = 0;
   if (!value_is_doc(v)) {
     return error_set(p->err, 40244, "The $bucketAuto 'output' field must be an object, but found type: %s",
                      type_name(v->value_type));
   }
-  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
-  b->outputs = arena_zalloc(p->arena, n * sizeof *b->outputs);
+  b->outputs = arena_zalloc(p->arena, value_count(v) * sizeof *b->outputs);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it); b->n_outputs++) {
     struct output *o = &b->outputs[b->n_outputs];
     bson_value_t spec = *bson_iter_value(&it);

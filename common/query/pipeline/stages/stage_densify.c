@@ -147,14 +147,12 @@ static bool parse_range(struct stage_parser *p, struct densify *d, const bson_va
 }
 
 static bool parse_by(struct stage_parser *p, struct densify *d, const bson_value_t *v) {
-  size_t n = 0;
   if (!value_is_array(v)) {
     return error_set(p->err, ERR_TypeMismatch,
                      "BSON field '$densify.partitionByFields' is the wrong type '%s', expected type 'array'",
                      type_name(v->value_type));
   }
-  for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) n++;
-  d->by = arena_alloc(p->arena, n * sizeof *d->by);
+  d->by = arena_alloc(p->arena, value_count(v) * sizeof *d->by);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it); d->n_by++) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
       return error_set(p->err, ERR_TypeMismatch,
