@@ -222,6 +222,15 @@ static void carry_over(struct claim_log *l, struct generation *g, const struct c
   if (is_kept && was_announced) generation_add(g, end);
 }
 
+// A probe can see a daemon's return before the launcher's records of its absence arrive, which repeat that return.
+static void drop_later_end(struct claim_log *l, const struct claim *c) {
+  for (size_t i = l->n; i-- > 0;) {
+    const struct claim *end = l->queue[i].claim;
+    if (!strcmp(end->key, c->key) && end->state == CLAIM_ENDED && end->when.latest_ms > c->when.latest_ms)
+      dequeue(l, &l->queue[i]);
+  }
+}
+
 static void begin(struct claim_log *l, struct generation *g, struct claim *c, const struct claim *before) {
   c->id = arena_printf(g->arena, "%s %s %lld", c->key, claim_kind_name(c->kind), (long long)c->when.latest_ms);
   c->is_old = !l->has_begun;
@@ -234,6 +243,8 @@ static void begin(struct claim_log *l, struct generation *g, struct claim *c, co
     enqueue(l, end);
   } else if (before) {
     announce_end(l, before, NULL, true);
+  } else if (claim_rules[c->kind].ending == ENDS_WITH_STATE && c->when.earliest_ms) {
+    drop_later_end(l, c);
   }
   if (!c->is_old || c->kind != CLAIM_JOINED) enqueue(l, c);
 }

@@ -100,6 +100,25 @@ static void the_launcher_explains_a_silence_before_it_gets_a_line(void **state) 
   expect_lines("m1 was killed");
 }
 
+static void late_records_of_a_pause_do_not_repeat_the_return(void **state) {
+  probe(1, "'role':'unresponsive'");
+  long long paused_ms = now_ms - 5;
+  expect_lines("m1 does not respond");
+  long long resumed_ms = now_ms;
+  probe(1, HEALTHY);
+  evidence_add(evidence, "process", JSON("{'host':'m1','name':'m1','state':'paused','pid':1,'time':%lld}", paused_ms));
+  evidence_add(evidence, "process",
+               JSON("{'host':'m1','name':'m1','state':'running','pid':1,'time':%lld}", resumed_ms));
+  probe(1, HEALTHY);
+  expect_lines("m1 was paused\nm1 is back as a secondary");
+}
+
+static void a_rollback_is_news_whatever_the_clock_of_its_member_says(void **state) {
+  printer.began_ms = now_ms;
+  probe(1, "'rollbacks':[{'id':2,'writes':3,'time':{'$date':{'$numberLong':'5'}}}]");
+  expect_lines("m1 has rolled back 3 writes");
+}
+
 static void a_resumed_primary_is_not_back_until_it_knows_its_role(void **state) {
   launcher_records(0, "paused", 1);
   expect_lines("m0 was paused");
@@ -241,6 +260,8 @@ int main(void) {
       cmocka_unit_test_setup(an_outage_needs_an_instant_at_which_all_samples_were_true, begin),
       cmocka_unit_test_setup(a_probe_from_before_a_start_does_not_end_the_kill, begin),
       cmocka_unit_test_setup(the_launcher_explains_a_silence_before_it_gets_a_line, begin),
+      cmocka_unit_test_setup(late_records_of_a_pause_do_not_repeat_the_return, begin),
+      cmocka_unit_test_setup(a_rollback_is_news_whatever_the_clock_of_its_member_says, begin),
       cmocka_unit_test_setup(a_resumed_primary_is_not_back_until_it_knows_its_role, begin),
       cmocka_unit_test_setup(a_wait_ends_only_by_a_reply_of_its_reporter, begin),
       cmocka_unit_test_setup(a_wait_may_pass_to_the_successor_of_its_reporter, begin),
