@@ -118,17 +118,20 @@ static enum claim_state judge_set(struct arena *a, const struct evidence *e, con
   return ended_if(c->kind != CLAIM_OLD_READS || !h.point.is_on || !h.majority_awaits.n);
 }
 
+// Returns true if the claim says what another router could reach than the one that observes now.
+static bool is_of_former_observer(const struct evidence *e, const struct claim *c) {
+  return e->observer && strcmp(doc_str(c->values, "_observer", e->observer->name), e->observer->name) != 0;
+}
+
 // A resumed primary has no role until it has learned whether it has a successor.
 static enum claim_state judge_state(const struct evidence *e, const struct claim *c, bson_t *changes) {
   const struct daemon_state *d = c->witness;
-  const char *observer = e->observer ? e->observer->name : "";
   if (d->removed) return CLAIM_UNKNOWN;
   if (d->outdated || d->unconfirmed || (!strcmp(d->state, "primary") && evidence_primary(e, d->set) != d))
     return c->state;
   BCON_APPEND(changes, "state", BCON_UTF8(d->state), "_returns", BCON_BOOL(d->was_down));
   // It may have run all the time, behind a cut that concerns only the former observer.
-  if (d != e->observer && strcmp(doc_str(c->values, "_observer", observer), observer) != 0)
-    BSON_APPEND_UTF8(changes, "_other", observer);
+  if (d != e->observer && is_of_former_observer(e, c)) BSON_APPEND_UTF8(changes, "_other", e->observer->name);
   return ended_if(!d->peers_see);
 }
 
@@ -172,6 +175,7 @@ static void announce_end(struct claim_log *l, const struct claim *before, struct
   bool is_silence = before->kind == CLAIM_UNREACHABLE || before->kind == CLAIM_UNRESPONSIVE;
   bool is_passing =
       before->patience_ms || (is_replaced && (is_silence || claim_rules[before->kind].ending >= ENDS_WITH_HEALTH));
+  is_passing |= before->kind == CLAIM_OUTAGE && is_of_former_observer(l->evidence, before);
   if (queued && is_passing && before->state == CLAIM_HOLDS)
     dequeue(l, queued);
   else if (end)
