@@ -59,7 +59,7 @@ export function allJobs(build) {
   const isDebian = !unpackaged && !/ubuntu/i.test(fs.readFileSync('/etc/os-release', 'utf8'));
   const withoutArm64 = isDebian && spawnSync('qemu-aarch64', ['--version']).status === 0 ? undefined : 'it needs Debian for the cross build, and qemu-user';
   const measuresMemory = 'tests/tools/plan/plan-memory.test.mjs';
-  const timesFailovers = 'tests/acceptance/applications/driver-7/driver-7.test.mjs';
+  const timesFailovers = 'tests/acceptance/applications/driver-7/timed.test.mjs';
   return [
     ...files.filter(file => file.endsWith('.test.mjs')).map(file => ({
       ...scriptJob(file === measuresMemory ? ordinary : build, file),

@@ -22,7 +22,7 @@ const TIERS = {
   quick: { command: 'make test', build: builds.ordinary, jobsPerCore: 3, limit: 900 },
   slow: { command: 'make test-slow', build: builds.ordinary, jobsPerCore: 3, limit: 1800 },
   sanitized: { command: 'make test-sanitized', build: builds.sanitized, jobsPerCore: 2, limit: 1800 },
-  release: { command: 'make test-release', build: builds.ordinary, jobsPerCore: 1.5, limit: 1800, onDisk: true },
+  release: { command: 'make test-release', build: builds.ordinary, jobsPerCore: 2, limit: 1800, onDisk: true },
   soak: { command: 'make soak', build: builds.sanitized, jobsPerCore: 1, limit: 1800, onDisk: true },
 };
 const MOST_JOBS = 16; // all jobs share one disk and one range of ports
