@@ -216,11 +216,14 @@ enum step target_each(struct batch *b, struct collection *c, const struct query 
     if (status == EXEC_END) return STEP_DONE;
     if (status == EXEC_ERROR || (status == EXEC_PAUSE && !pause_scan(b, e, &c, err))) return STEP_FAILED;
     if (status == EXEC_PAUSE) continue;
-    int64_t rid = row.rid; // the document's name: its file may be merged into another one before the statement ends
-    if (map_get(done, &rid, sizeof rid) || !is_in(b, only, row.doc)) continue;
+    // The record id names the document even if its file is merged into another one before the statement ends. An entry
+    // of `done` has a bit for each of 64 ids, because growing or freeing a map of millions would be a long step.
+    uint64_t rid = (uint64_t)row.rid, group = rid / UINTPTR_WIDTH;
+    uintptr_t bit = (uintptr_t)1 << (rid % UINTPTR_WIDTH), bits = (uintptr_t)map_get(done, &group, sizeof group);
+    if (bits & bit || !is_in(b, only, row.doc)) continue;
     enum step step = act_with_waits(b, &c, e, &row, act, ctx, err);
     if (step != STEP_DONE) return step;
-    map_put(done, &rid, sizeof rid, done);
+    map_put(done, &group, sizeof group, (void *)(bits | bit)); // NOLINT(performance-no-int-to-ptr)
     batch_next_document(b);
     arena_reset(b->scratch);
   }
