@@ -339,7 +339,7 @@ export const otherCases = {
       planned({ key: { g: '2dsphere' } }, { $or: lazy(() => sequence(20000).map(i => ({ g: { $geoIntersects: { $geometry: triangle(i / 200) } } }))) }),
       find('compound', fields(1, 15e5), {}, [MEMORY])],
   },
-  Commands: { distinct: [{ command: { distinct: 'arrays', key: `a.b.${longDigits}` } }] },
+  Commands: { distinct: [{ command: { distinct: 'arrays', key: `a.b.${longDigits}` } }, { command: { distinct: 'pair', key: 'a' } }, { command: { distinct: 'uneven', key: 'a', collation } }] },
   Parsing: {
     prefixes: [planned({ key: { '$**': 1 } }, { [longName]: { $elemMatch: fields(1, 2e4) } }, [MEMORY])],
     router: [onRouter(find('spread', { a: '$near', ...repeatedPath }, {}, [MEMORY])),

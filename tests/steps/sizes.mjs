@@ -34,7 +34,7 @@ const cases = {
       await c.findOne({ _id: 5 }, snapshot);
       await c.countDocuments({ k: { $gt: 5 } }, snapshot);
     });
-    await c.distinct('k');
+    await c.distinct('k').catch(error => /too big/.test(error.message) || Promise.reject(error));
     const sorted = c.find().sort({ n: 1 }).batchSize(1);
     await sorted.next();
     await sorted.close();

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/bson/key.h"
+#include "common/bson/element_set.h"
 #include "common/bson/path.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
 
@@ -80,20 +80,17 @@ bool count_run(struct request *r, bson_t *reply, struct error *err) {
 
 struct distinct {
   const struct collation *collation;
-  struct arena *arena;
-  struct map *seen; // encoded value -> anything
+  struct element_set *seen;
   struct bson_array values;
-  bool too_big;
+  struct budget *budget; // NULL while the document lies in the scan's row
+  struct error *err;
 };
 
 static bool add_value(struct distinct *d, const bson_value_t *v) {
-  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  key_append_by(d->collation, &key, v, false);
-  if (map_get(d->seen, key.data, key.len)) return true;
-  map_put(d->seen, key.data, key.len, d);
-  bson_array_add_value(&d->values, *v);
-  d->too_big = d->values.bson->len > DOC_MAX_BYTES - 1024;
-  return !d->too_big;
+  bson_value_t list = value_array(d->values.bson);
+  if (element_set_add(d->seen, d->collation, &list, v, d->values.bson->len - 1)) bson_array_add_value(&d->values, *v);
+  if (d->values.bson->len > DOC_MAX_BYTES - 1024) return error_set(d->err, 17217, "distinct too big, 16mb cap");
+  return budget_spend(d->budget, 1, d->err);
 }
 
 // A value that is an array counts by its elements, one level deep.
@@ -108,16 +105,19 @@ static bool add_reached(void *ctx, const bson_value_t *v) {
 }
 
 bool distinct_values(struct operation *op, struct reading *x, const char *key, bson_t *values, struct error *err) {
-  struct distinct d = {.collation = x->query.options.collation,
-                       .arena = op->arena,
-                       .seen = map_in_arena(op->arena),
-                       .values.bson = values};
-  for (;;) {
+  enum { LARGE_BYTES = 1 << 20 }; // a larger document is copied, so that others can run between its values
+  struct element_set seen __attribute__((cleanup(element_set_free))) = {0};
+  struct distinct d = {.collation = x->query.options.collation, .seen = &seen, .values.bson = values, .err = err};
+  for (struct arena *copy = arena_child(op->arena);; arena_reset(copy)) {
     const bson_t *doc;
     if (!reading_next(op, x, &doc, err)) return false;
     if (!doc) return true;
-    path_each(doc, key, add_reached, &d);
-    if (d.too_big) return error_set(err, 17217, "distinct too big, 16mb cap");
+    d.budget = doc->len > LARGE_BYTES ? work_yielding(op) : NULL;
+    if (d.budget) {
+      doc = doc_copy(copy, doc);
+      reading_save(x);
+    }
+    if (!path_each(doc, key, add_reached, &d)) return false;
   }
 }
 

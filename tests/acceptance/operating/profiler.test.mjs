@@ -115,6 +115,14 @@ test('a router yields while it unites many distinct values', async () => {
   assert(yields > 0);
 });
 
+test('a member yields among the distinct values of one document', async () => {
+  const c = await sharded('one_array', documents), values = range(300000).map(i => i % 7);
+  await c.updateOne({ _id: 299 }, { $set: { a: values } });
+  const { reply, yields } = await countYields(sh2, 'one_array', { distinct: 'c', key: 'a', query: { _id: 299 } });
+  assert.deepEqual(reply.values, range(7));
+  assert(yields > 3, `${yields} yields`);
+});
+
 test('refreshSessions yields while it refreshes many sessions', async () => {
   const sessions = Array(100000).fill({ id: new UUID() });
   assert((await countYields(sh2, 'admin', { refreshSessions: sessions })).yields > 0);
