@@ -5,6 +5,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/elements.h"
+#include "common/bson/writer.h"
 
 enum {
   NUMBER = sizeof(uint32_t),
@@ -22,11 +23,6 @@ static uint32_t read_number(const uint8_t *at) {
   uint32_t n;
   memcpy(&n, at, sizeof n);
   return le32toh(n);
-}
-
-static void write_number(uint8_t *at, size_t value) {
-  uint32_t n = htole32((uint32_t)value);
-  memcpy(at, &n, sizeof n);
 }
 
 // --- computing ---
@@ -102,7 +98,7 @@ bool patch_make(struct arena *a, const bson_t *before, const bson_t *after, size
   buf_add_u32le(&m.out, after->len);
   buf_add_u32le(&m.out, 0);
   compare_documents(&m, elements_of(before), elements_of(after));
-  write_number(m.out.data + CHECKSUM_AT, m.checksum);
+  writer_set_u32(m.out.data + CHECKSUM_AT, m.checksum);
   if (!m.too_large) *out = (struct patch){arena_memdup(a, m.out.data, m.out.len), m.out.len};
   buf_free(&m.out);
   return !m.too_large;

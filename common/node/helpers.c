@@ -6,16 +6,8 @@
 #include "common/service/requests/known_fields.h"
 
 const bson_t *iter_child(struct arena *a, const bson_iter_t *it) {
-  const uint8_t *data = NULL;
-  uint32_t len = 0;
-  if (BSON_ITER_HOLDS_ARRAY(it)) {
-    bson_iter_array(it, &len, &data);
-  } else if (BSON_ITER_HOLDS_DOCUMENT(it)) {
-    bson_iter_document(it, &len, &data);
-  } else {
-    return arena_bson(a);
-  }
-  return arena_bson_view(a, data, len);
+  const bson_t *child = ITER_DOC(it);
+  return bson_empty(child) ? arena_bson(a) : arena_bson_view(a, bson_get_data(child), child->len);
 }
 
 const bson_t *value_child(struct arena *a, const bson_value_t *v) {

@@ -45,18 +45,10 @@ struct regex {
 // own. A search that finds the block taken allocates another one.
 static pcre2_match_data *_Atomic spare_match_data;
 
-static void *allocate(size_t size, void *ctx) {
-  return memory_resize(NULL, size);
-}
-
-static void release(void *block, void *ctx) {
-  memory_free(block);
-}
-
 // Compiles a pattern into memory that is charged to the command. Returns NULL and sets *code if it is invalid.
 static pcre2_code *compile(const char *pattern, size_t len, uint32_t flags, int *code) {
   PCRE2_SIZE at;
-  pcre2_general_context *memory = pcre2_general_context_create(allocate, release, NULL);
+  pcre2_general_context *memory = pcre2_general_context_create(regex_allocate, regex_release, NULL);
   pcre2_compile_context *context = pcre2_compile_context_create(memory);
   pcre2_code *compiled = pcre2_compile((PCRE2_SPTR)pattern, len, flags, code, &at, context);
   pcre2_compile_context_free(context);

@@ -151,11 +151,11 @@ static int on_callout(pcre2_callout_block *block, void *regex) {
   return !at_class || class_is_affordable(w, block) ? 0 : PCRE2_ERROR_MATCHLIMIT;
 }
 
-static void *allocate(size_t size, void *ctx) {
+void *regex_allocate(size_t size, void *ctx) {
   return memory_resize(NULL, size);
 }
 
-static void release(void *block, void *ctx) {
+void regex_release(void *block, void *ctx) {
   memory_free(block);
 }
 
@@ -169,7 +169,7 @@ struct wide_regex *wide_regex_new(const char *pattern, size_t len, uint32_t flag
   struct wide_regex *w = object_new(sizeof *w);
   w->flags = flags;
   w->class.position = SIZE_MAX;
-  w->memory = pcre2_general_context_create(allocate, release, NULL);
+  w->memory = pcre2_general_context_create(regex_allocate, regex_release, NULL);
   w->context = pcre2_match_context_create(w->memory);
   pcre2_set_match_limit(w->context, MATCH_LIMIT);
   pcre2_set_heap_limit(w->context, HEAP_LIMIT_KIB);

@@ -14,6 +14,10 @@ enum { MATCH_LIMIT = 1000000, HEAP_LIMIT_KIB = 8192, DFA_WORKSPACE = 64 * 1024 }
 
 struct wide_regex;
 
+// The allocator for both of PCRE2's libraries. It charges the current command.
+void *regex_allocate(size_t size, void *ctx);
+void regex_release(void *block, void *ctx);
+
 // PCRE2 tests a character against the entries of a class one by one, and it has no callout within a repeated class.
 // Returns an upper estimate of the entries of the pattern's classes, or 0 if they are too few to matter.
 size_t regex_class_entries(const char *pattern, size_t len);

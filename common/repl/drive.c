@@ -19,7 +19,6 @@
 #include "common/repl/consensus/transport.h"
 #include "common/repl/writes/majority_point.h"
 #include "common/store/backpressure.h"
-#include "common/store/change_reader.h"
 #include "common/store/entry_cost.h"
 #include "common/store/lookahead.h"
 
@@ -115,20 +114,9 @@ static void apply_document(struct repl *r, uint64_t index, const struct entry *e
   if (r->hooks.applied) r->hooks.applied(r->hooks.ctx, index, &doc);
 }
 
-static bool note_change(void *changes, const struct change *c) {
-  *(bool *)changes = c->kind != CHANGE_NOOP;
-  return !*(bool *)changes;
-}
-
 // In a pause (pause.h) time goes on, for those who read at one. e NULL: it is not in memory.
 static bool is_held(const struct repl *r, const struct entry *e) {
-  bool changes = false;
-  bson_t doc;
-  if (!repl_holds_changes(r) || !e) return repl_holds_changes(r);
-  if (e->type != ENTRY_COMMAND) return false;
-  entry_doc(e, &doc);
-  changes_each(&doc, note_change, &changes);
-  return changes;
+  return repl_holds_changes(r) && (!e || entry_has_effect(e));
 }
 
 static void apply_next(struct repl *r, struct entry *e) {

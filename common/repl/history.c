@@ -10,7 +10,6 @@
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/majority_point.h"
-#include "common/store/change_reader.h"
 
 #define NUMBER(n) BCON_INT64((int64_t)(n))
 
@@ -46,17 +45,8 @@ static const char *host_of(const struct repl *r, uint64_t id) {
   return m ? m->address : NULL;
 }
 
-static bool stop_at_change(void *found, const struct change *c) {
-  *(bool *)found = c->kind != CHANGE_NOOP;
-  return !*(bool *)found;
-}
-
 static void append_if_noop(bson_t *to, const struct entry *e) {
-  bool changes = false;
-  bson_t doc;
-  entry_doc(e, &doc);
-  changes_each(&doc, stop_at_change, &changes);
-  if (!changes) BSON_APPEND_BOOL(to, "noop", true);
+  if (!entry_has_effect(e)) BSON_APPEND_BOOL(to, "noop", true);
 }
 
 // --- records ---

@@ -63,6 +63,25 @@ static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
+void process_status_append(const char *host, const char *program, int64_t up_ms, bson_t *reply) {
+  long size = 0, resident = 0, pages_per_mb = (1 << 20) / sysconf(_SC_PAGESIZE);
+  FILE *f = fopen("/proc/self/statm", "re");
+  if (f) {
+    if (fscanf(f, "%ld %ld", &size, &resident) != 2) size = resident = 0;
+    fclose(f);
+  }
+  BSON_APPEND_UTF8(reply, "host", host);
+  BSON_APPEND_UTF8(reply, "version", shardlet_version);
+  BSON_APPEND_UTF8(reply, "process", program);
+  BSON_APPEND_INT64(reply, "pid", getpid());
+  BSON_APPEND_DOUBLE(reply, "uptime", (double)(up_ms / 1000));
+  BSON_APPEND_INT64(reply, "uptimeMillis", up_ms);
+  BSON_APPEND_INT64(reply, "uptimeEstimate", up_ms / 1000);
+  BSON_APPEND_DATE_TIME(reply, "localTime", clock_wall_ms());
+  BCON_APPEND(reply, "mem", "{", "bits", BCON_INT32(64), "resident", BCON_INT32((int32_t)(resident / pages_per_mb)),
+              "virtual", BCON_INT32((int32_t)(size / pages_per_mb)), "supported", BCON_BOOL(true), "}");
+}
+
 void network_status_append(const struct server *s, bson_t *reply) {
   struct server_traffic t = server_traffic(s);
   bson_t *doc = DOC_BEGIN(reply, "network");

@@ -11,6 +11,8 @@ extern const struct command monitor_commands[]; // setFeatureCompatibilityVersio
 
 // getCmdLineOpts. role: "shardsvr" or "configsvr", which need no option here; NULL = neither.
 void command_line_append(const struct options *o, const char *role, bson_t *reply);
+// The first fields of serverStatus, and serverStatus.mem.
+void process_status_append(const char *host, const char *program, int64_t up_ms, bson_t *reply);
 // serverStatus.network.
 void network_status_append(const struct server *s, bson_t *reply);
 // connPoolStats: the connections to other daemons.

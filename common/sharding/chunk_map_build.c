@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "common/base/invariant.h"
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/key_order.h"
 #include "common/sharding/chunk_map_internal.h"
@@ -36,12 +35,6 @@ struct builder {
   struct key at;  // everything below this is built
 };
 
-static void *allocate(size_t n, size_t size) {
-  void *p = calloc(n ? n : 1, size);
-  if (!p) log_fatal("SHARDING", "Out of memory for the routing table", NULL);
-  return p;
-}
-
 static int by_min(const void *a, const void *b) {
   const struct sortable *x = a, *y = b;
   if (x->prefix != y->prefix) return x->prefix < y->prefix ? -1 : 1;
@@ -49,7 +42,7 @@ static int by_min(const void *a, const void *b) {
 }
 
 static struct sortable *sorted(const struct chunk *chunks, size_t n) {
-  struct sortable *s = allocate(n, sizeof *s);
+  struct sortable *s = object_new(n * sizeof *s);
   for (size_t i = 0; i < n; i++) s[i] = (struct sortable){key_prefix(chunks[i].min), &chunks[i]};
   qsort(s, n, sizeof *s, by_min);
   return s;
@@ -58,7 +51,7 @@ static struct sortable *sorted(const struct chunk *chunks, size_t n) {
 // --- shards ---
 
 static void *copy_of(const void *items, size_t n, size_t room, size_t size) {
-  void *copy = allocate(room, size);
+  void *copy = object_new(room * size);
   return n ? memcpy(copy, items, n * size) : copy;
 }
 
@@ -253,7 +246,7 @@ static bool build(struct builder *b, const struct chunk_map *old, struct error *
 
 // Returns whether the bounds ascend, and whether the summaries that updates maintain agree with the chunks.
 static bool is_consistent(const struct chunk_map *m) {
-  struct map_shard *shards = allocate(m->n_shards, sizeof *shards);
+  struct map_shard *shards = object_new(m->n_shards * sizeof *shards);
   struct key at = m->common->min;
   bool ok = true;
   for (size_t i = 0; i < m->n_blocks; i++) {
@@ -285,7 +278,7 @@ static struct chunk_map *build_map(struct chunk_map *m, const struct chunk_map *
                                    size_t n, struct error *err) {
   struct sortable *changed = sorted(chunks, n);
   struct builder b = {.m = m, .scratch = arena_new(), .changed = changed, .n = n};
-  b.pending = allocate(PENDING_MAX, sizeof *b.pending);
+  b.pending = object_new(PENDING_MAX * sizeof *b.pending);
   bool ok = build(&b, old, err);
   if (ok) {
     finish(m);
@@ -300,7 +293,7 @@ static struct chunk_map *build_map(struct chunk_map *m, const struct chunk_map *
 }
 
 static struct chunk_map_common *common_new(const bson_t *pattern, struct error *err) {
-  struct chunk_map_common *c = allocate(1, sizeof *c);
+  struct chunk_map_common *c = object_new(sizeof *c);
   c->refs = 1;
   c->arena = arena_new();
   if (!shard_key_parse(c->arena, pattern, &c->key, err)) {
@@ -316,14 +309,14 @@ struct chunk_map *chunk_map_make(const bson_t *pattern, const struct chunk_versi
                                  const struct chunk *chunks, size_t n, struct error *err) {
   struct chunk_map_common *common = common_new(pattern, err);
   if (!common) return NULL;
-  struct chunk_map *m = allocate(1, sizeof *m);
+  struct chunk_map *m = object_new(sizeof *m);
   *m = (struct chunk_map){.refs = 1, .common = common, .version = *generation};
   return build_map(m, NULL, chunks, n, err);
 }
 
 struct chunk_map *chunk_map_update(const struct chunk_map *old, const struct chunk *changed, size_t n,
                                    struct error *err) {
-  struct chunk_map *m = allocate(1, sizeof *m);
+  struct chunk_map *m = object_new(sizeof *m);
   *m = (struct chunk_map){.refs = 1, .common = old->common, .version = old->version, .n_shards = old->n_shards};
   m->common->refs++;
   m->shards = copy_of(old->shards, old->n_shards, old->n_shards, sizeof *m->shards);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/log.h"
+#include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/realistic.h"
@@ -37,8 +37,7 @@ struct shard_registry {
 };
 
 struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, struct replica_set *config) {
-  struct shard_registry *g = calloc(1, sizeof *g);
-  if (!g) log_fatal("SHARDING", "Out of memory", NULL);
+  struct shard_registry *g = object_new(sizeof *g);
   g->loop = l;
   g->remotes = r;
   g->config = config;

@@ -1,9 +1,6 @@
 // serverStatus of a router.
 #include "mongos/diagnostics/server_status.h"
 
-#include <stdio.h>
-#include <unistd.h>
-
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/server/connection_status.h"
@@ -24,23 +21,6 @@ static void append_opcounters(struct router *rt, bson_t *reply) {
   static const char *const names[OPCOUNTERS] = {"insert", "query", "update", "delete", "getmore", "command"};
   bson_t *doc = DOC_BEGIN(reply, "opcounters");
   for (int i = 0; i < OPCOUNTERS; i++) bson_append_int64(doc, names[i], -1, rt->ops[i]);
-  bson_append_document_end(reply, doc);
-}
-
-static void append_memory(bson_t *reply) {
-  enum { MEGABYTE = 1024 * 1024 };
-  long pages = 0, resident = 0;
-  FILE *f = fopen("/proc/self/statm", "re");
-  if (f != NULL) {
-    if (fscanf(f, "%ld %ld", &pages, &resident) != 2) pages = resident = 0;
-    fclose(f);
-  }
-  long page = sysconf(_SC_PAGESIZE);
-  bson_t *doc = DOC_BEGIN(reply, "mem");
-  bson_append_int32(doc, "bits", -1, 64);
-  doc_append_num(doc, "resident", resident * page / MEGABYTE);
-  doc_append_num(doc, "virtual", pages * page / MEGABYTE);
-  bson_append_bool(doc, "supported", -1, true);
   bson_append_document_end(reply, doc);
 }
 
@@ -87,15 +67,7 @@ static void append_transactions(struct router *rt, bson_t *reply) {
 
 bool run_server_status(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
-  int64_t up_ms = clock_wall_ms() - rt->started_ms;
-  bson_append_utf8(reply, "host", -1, rt->host_port, -1);
-  bson_append_utf8(reply, "version", -1, shardlet_version, -1);
-  bson_append_utf8(reply, "process", -1, "mongos", -1);
-  bson_append_int64(reply, "pid", -1, getpid());
-  bson_append_double(reply, "uptime", -1, (double)(up_ms / 1000));
-  bson_append_int64(reply, "uptimeMillis", -1, up_ms);
-  bson_append_int64(reply, "uptimeEstimate", -1, up_ms / 1000);
-  bson_append_date_time(reply, "localTime", -1, clock_wall_ms());
+  process_status_append(rt->host_port, "mongos", clock_wall_ms() - rt->started_ms, reply);
   connection_status_append(rt->server, reply);
   network_status_append(rt->server, reply);
   profile_append_status(dispatcher_profile(rt->dispatcher), reply);
@@ -105,7 +77,6 @@ bool run_server_status(struct request *r, bson_t *reply, struct error *err) {
   sampler_append_status(rt->sampler, reply);
   append_transactions(rt, reply);
   rt->hooks->server_status(rt, reply);
-  append_memory(reply);
   append_metrics(rt, reply);
   return true;
 }

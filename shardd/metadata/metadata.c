@@ -12,6 +12,7 @@
 #include "common/net/remote/failover_time.h"
 #include "shardd/background.h"
 #include "shardd/metadata/metadata_secondary.h"
+#include "shardd/ranges/range_ownership.h"
 
 enum {
   IDLE_NAMESPACES = 20000, // entries without users or sections kept before the idle ones are dropped
@@ -545,24 +546,9 @@ bool metadata_wait_database(struct operation *op, struct metadata *m, const char
 
 // --- users ---
 
-struct overlap {
-  const char *shard;
-  struct key max;
-  bool found;
-};
-
-static bool owned_part(void *ctx, const struct chunk *c) {
-  struct overlap *o = ctx;
-  if (key_compare(c->min, o->max) >= 0) return false; // chunk_map_each() takes its upper bound as inclusive
-  o->found = !strcmp(c->shard, o->shard);
-  return !o->found;
-}
-
 bool metadata_user_owns_part(const struct access *u, struct key min, struct key max) {
   if (!u->owner_map) return true; // the collection was not tracked then: this shard had all of it
-  struct overlap o = {.shard = u->shard, .max = max};
-  chunk_map_each(u->owner_map, (struct shard_point){min}, (struct shard_point){max}, owned_part, &o);
-  return o.found;
+  return range_has_owner(u->owner_map, u->shard, (struct shard_point){min}, max);
 }
 
 bool metadata_has_older_users(struct metadata *m, const char *ns, struct key min, struct key max) {

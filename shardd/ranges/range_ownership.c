@@ -23,21 +23,25 @@ struct owner_search {
 
 static bool is_owner(void *ctx, const struct chunk *c) {
   struct owner_search *s = ctx;
-  if (key_compare(c->min, s->max) >= 0) return false;
+  if (key_compare(c->min, s->max) >= 0) return false; // chunk_map_each() takes its upper bound as inclusive
   s->found = !strcmp(c->shard, s->shard);
   return !s->found;
+}
+
+bool range_has_owner(const struct chunk_map *chunks, const char *shard, struct shard_point min, struct key max) {
+  struct owner_search s = {.shard = shard, .max = max};
+  chunk_map_each(chunks, min, (struct shard_point){max}, is_owner, &s);
+  return s.found;
 }
 
 static bool owns_part(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, const char *ns,
                       bool *owned, struct error *err) {
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
-  struct owner_search s = {.shard = sh->name, .max = bound_end(op->arena, t->max)};
   bool same = r->tracked && !memcmp(r->collection.uuid, t->collection, 16) &&
               chunk_map_key(r->chunks)->n == bson_count_keys(t->min);
-  if (same) chunk_map_each(r->chunks, bound_point(op->arena, t->min), (struct shard_point){s.max}, is_owner, &s);
+  *owned = same && range_has_owner(r->chunks, sh->name, bound_point(op->arena, t->min), bound_end(op->arena, t->max));
   routing_unref(r);
-  *owned = s.found;
   return same || error_set(err, ERR_ConflictingOperationInProgress, "%s was renamed, refined or dropped meanwhile", ns);
 }
 

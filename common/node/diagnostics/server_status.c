@@ -1,7 +1,5 @@
 // The serverStatus command.
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
@@ -107,22 +105,6 @@ static void append_stored_sections(struct request *r, bson_t *reply) {
 }
 
 // Pages of the process, from the kernel.
-static void append_memory(bson_t *reply) {
-  long size = 0, resident = 0;
-  FILE *f = fopen("/proc/self/statm", "r");
-  if (f) {
-    if (fscanf(f, "%ld %ld", &size, &resident) != 2) size = resident = 0;
-    fclose(f);
-  }
-  long page = sysconf(_SC_PAGESIZE);
-  bson_t *doc = DOC_BEGIN(reply, "mem");
-  BSON_APPEND_INT32(doc, "bits", 64);
-  BSON_APPEND_INT32(doc, "resident", (int32_t)(resident * page / (1024 * 1024)));
-  BSON_APPEND_INT32(doc, "virtual", (int32_t)(size * page / (1024 * 1024)));
-  BSON_APPEND_BOOL(doc, "supported", true);
-  bson_append_document_end(reply, doc);
-}
-
 // Test suites skip their tests of transactions unless the name is "wiredTiger".
 static void append_storage_engine(bson_t *reply) {
   bson_t *doc = DOC_BEGIN(reply, "storageEngine");
@@ -167,15 +149,7 @@ static void append_cache(bson_t *reply) {
 
 bool server_status_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
-  int64_t up_ms = clock_mono_ms() - n->started_ms;
-  BSON_APPEND_UTF8(reply, "host", n->host_port);
-  BSON_APPEND_UTF8(reply, "version", shardlet_version);
-  BSON_APPEND_UTF8(reply, "process", n->program);
-  BSON_APPEND_INT64(reply, "pid", getpid());
-  BSON_APPEND_DOUBLE(reply, "uptime", (double)(up_ms / 1000));
-  BSON_APPEND_INT64(reply, "uptimeMillis", up_ms);
-  BSON_APPEND_INT64(reply, "uptimeEstimate", up_ms / 1000);
-  BSON_APPEND_DATE_TIME(reply, "localTime", clock_wall_ms());
+  process_status_append(n->host_port, n->program, clock_mono_ms() - n->started_ms, reply);
   connection_status_append(n->server, reply);
   network_status_append(n->server, reply);
   profile_append_status(dispatcher_profile(n->dispatcher), reply);
@@ -186,7 +160,6 @@ bool server_status_run(struct request *r, bson_t *reply, struct error *err) {
   if (n->hooks.server_status) n->hooks.server_status(n->hooks.ctx, reply);
   append_storage_engine(reply);
   if (doc_bool(r->body, "wiredTiger", true)) append_cache(reply);
-  append_memory(reply);
   append_metrics(n, reply);
   append_flow_control(reply);
   append_stored_sections(r, reply);

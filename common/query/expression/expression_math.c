@@ -154,30 +154,25 @@ static bool is_positive(const bson_value_t *v) {
   return isnan(value_double(v)) || value_double(v) > 0;
 }
 
-static bool call_ln(const struct expr_call *c, bson_value_t *out) {
+static bool logarithm(const struct expr_call *c, int32_t code, typeof(log) *real, typeof(decimal_ln) *decimal,
+                      bson_value_t *out) {
   bool done;
   if (!numeric(c, out, &done) || done) return done;
   const bson_value_t *v = &c->args[0];
-  if (!is_positive(v)) {
-    return error_set(c->v->err, 28766, "$ln's argument must be a positive number, but is %s",
+  if (!is_positive(v))
+    return error_set(c->v->err, code, "%s's argument must be a positive number, but is %s", c->e->op->name,
                      value_text(c->v->scratch, v));
-  }
   *out =
-      is_decimal(v) && !is_nan(v) ? value_decimal(decimal_ln(v->value.v_decimal128)) : value_real(log(value_double(v)));
+      is_decimal(v) && !is_nan(v) ? value_decimal(decimal(v->value.v_decimal128)) : value_real(real(value_double(v)));
   return true;
 }
 
+static bool call_ln(const struct expr_call *c, bson_value_t *out) {
+  return logarithm(c, 28766, log, decimal_ln, out);
+}
+
 static bool call_log10(const struct expr_call *c, bson_value_t *out) {
-  bool done;
-  if (!numeric(c, out, &done) || done) return done;
-  const bson_value_t *v = &c->args[0];
-  if (!is_positive(v)) {
-    return error_set(c->v->err, 28761, "$log10's argument must be a positive number, but is %s",
-                     value_text(c->v->scratch, v));
-  }
-  *out = is_decimal(v) && !is_nan(v) ? value_decimal(decimal_log10(v->value.v_decimal128))
-                                     : value_real(log10(value_double(v)));
-  return true;
+  return logarithm(c, 28761, log10, decimal_log10, out);
 }
 
 static bool call_log(const struct expr_call *c, bson_value_t *out) {

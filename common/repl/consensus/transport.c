@@ -108,8 +108,7 @@ static struct peer *need_peer(struct transport *t, uint64_t id, const char *host
   if (p || t->n_peers == MAX_PEERS) return p;
   p = object_new(sizeof *p);
   const char *moved = addresses_find(t->r->config, id);
-  *p = (struct peer){.t = t, .id = id, .host = strdup(moved ? moved : host), .heard = -1};
-  if (!p->host) log_fatal("REPL", "Out of memory for a member's connection", NULL);
+  *p = (struct peer){.t = t, .id = id, .host = string_new("%s", moved ? moved : host), .heard = -1};
   t->peers[t->n_peers++] = p;
   return p;
 }
@@ -649,8 +648,8 @@ bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, stru
   if (moved && strcmp(moved, host) != 0)
     return error_set(err, ERR_NodeNotFound, "the member at %s has moved to %s", host, moved);
   struct incoming *in = object_new(sizeof *in);
-  *in = (struct incoming){.t = r->transport, .c = c, .id = id, .host = strdup(host), .next = r->transport->incoming};
-  if (!in->host) log_fatal("REPL", "Out of memory for a member's connection", NULL);
+  *in = (struct incoming){
+      .t = r->transport, .c = c, .id = id, .host = string_new("%s", host), .next = r->transport->incoming};
   r->transport->incoming = in;
   connection_upgrade(c, on_incoming_data, on_incoming_close, in);
   return true;

@@ -6,6 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 
 struct entry *entry_new(enum entry_type type, uint64_t term, const void *data, size_t len) {
   struct entry *e = malloc(sizeof *e + len);
@@ -26,4 +27,18 @@ void entry_unref(struct entry *e) {
 
 void entry_doc(const struct entry *e, bson_t *view) {
   doc_view(view, e->data, e->len);
+}
+
+static bool find_effect(void *found, const struct change *c) {
+  *(bool *)found = c->kind != CHANGE_NOOP;
+  return !*(bool *)found;
+}
+
+bool entry_has_effect(const struct entry *e) {
+  bson_t doc;
+  bool found = false;
+  if (e->type != ENTRY_COMMAND) return false;
+  entry_doc(e, &doc);
+  changes_each(&doc, find_effect, &found);
+  return found;
 }

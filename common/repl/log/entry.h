@@ -31,5 +31,6 @@ struct entry *entry_new(enum entry_type type, uint64_t term, const void *data, s
 struct entry *entry_ref(struct entry *e);
 void entry_unref(struct entry *e);                   // NULL allowed
 void entry_doc(const struct entry *e, bson_t *view); // of an ENTRY_COMMAND
+bool entry_has_effect(const struct entry *e);        // Returns true for a command that has a change other than a no-op.
 
 #endif

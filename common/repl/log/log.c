@@ -7,7 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/durability.h"
 #include "common/base/invariant.h"
-#include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/base/tunables.h"
 
 enum {
@@ -365,8 +365,7 @@ void raft_log_install(struct raft_log *log, const struct snapshot_mark *mark, co
   log->last = mark->index;
   log->oldest = log->first;
   log->cut_below = 0;
-  char *name = note ? strdup(note) : NULL;
-  if (note && !name) log_fatal("REPL", "Out of memory for the replication log", NULL);
+  char *name = note ? string_new("%s", note) : NULL;
   put(log, &(struct log_op){
                .kind = LOG_PUT_SNAPSHOT, .mark = mark_ref(mark), .name = name, .doc = note ? bson_copy(doc) : NULL});
 }
@@ -384,8 +383,7 @@ void raft_log_mark(struct raft_log *log, const struct snapshot_mark *mark, uint6
 }
 
 void raft_log_note(struct raft_log *log, const char *name, const bson_t *doc, void (*done)(void *ctx), void *ctx) {
-  char *copy = strdup(name);
-  if (!copy) log_fatal("REPL", "Out of memory for the replication log", NULL);
+  char *copy = string_new("%s", name);
   put(log, &(struct log_op){.kind = LOG_PUT_NOTE, .name = copy, .doc = bson_copy(doc), .done = done, .ctx = ctx});
 }
 

@@ -447,8 +447,7 @@ void initial_sync_wanted(struct repl *r, const struct consensus_message *m) {
   bool lacks_space = store_free_bytes(r->store) < (uint64_t)s->lacked_bytes;
   if (loop_now_ms(r->loop) < s->retry_at + (lacks_space ? NO_SPACE_RETRY_MS : 0)) return;
   free(s->host);
-  s->host = strdup(m->address);
-  if (!s->host) log_fatal("REPL", "Out of memory for an initial sync", NULL);
+  s->host = string_new("%s", m->address);
   s->source = m->peer;
   forget_attempt(s);
   s->arena = arena_new();

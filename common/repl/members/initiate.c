@@ -53,8 +53,7 @@ static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, 
 // first: the log's first entry, the members; NULL for one that is added to a set and gets everything from its leader.
 static bool begin_set(struct operation *op, struct repl *r, const char *self, const bson_t *config, struct entry *first,
                       struct error *err) {
-  char *copy = strdup(self);
-  if (!copy) log_fatal("REPL", "Out of memory for a set's configuration", NULL);
+  char *copy = string_new("%s", self);
   free(r->self);
   r->self = copy;
   r->id = raft_digest(self, r->instance);

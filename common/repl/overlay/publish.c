@@ -201,26 +201,12 @@ void overlay_proposed(struct repl *r, struct proposal *p) {
 
 // --- the fate of the entries ---
 
-static bool find_effect(void *found, const struct change *c) {
-  *(bool *)found = c->kind != CHANGE_NOOP;
-  return !*(bool *)found;
-}
-
-static bool has_effect(const struct entry *e) {
-  bson_t doc;
-  bool found = false;
-  if (e->type != ENTRY_COMMAND) return false;
-  entry_doc(e, &doc);
-  changes_each(&doc, find_effect, &found);
-  return found;
-}
-
 void overlay_applying(struct repl *r, uint64_t index, const struct entry *e) {
   struct publisher *s = r->publisher;
   if (!s || !s->first) return;
   INVARIANT(index <= s->first->index);
   if (index < s->first->index) {
-    if (has_effect(e)) overlay_cache_discard(s); // rule U4
+    if (entry_has_effect(e)) overlay_cache_discard(s); // rule U4
     return;
   }
   INVARIANT(e->term == s->first->entry->term); // a truncation would have removed it (rule U4)

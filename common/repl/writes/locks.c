@@ -11,7 +11,6 @@
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/base/invariant.h"
-#include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/trace.h"
@@ -45,15 +44,9 @@ struct lock {
   uint8_t key[]; // what is locked
 };
 
-static void *allocate(size_t bytes) {
-  void *p = calloc(1, bytes);
-  if (!p) log_fatal("REPL", "Out of memory for a lock", NULL);
-  return p;
-}
-
 void lock_table_init(struct lock_table *t) {
   *t = (struct lock_table){.n_slots = FIRST_SLOTS, .next_hold = 1};
-  t->slots = allocate(FIRST_SLOTS * sizeof *t->slots);
+  t->slots = object_new(FIRST_SLOTS * sizeof *t->slots);
 }
 
 void lock_table_free(struct lock_table *t) {
@@ -103,7 +96,7 @@ static void add(struct lock_table *t, struct lock *l) {
 static void grow(struct lock_table *t) {
   struct lock_table old = *t;
   t->n_slots *= 2;
-  t->slots = allocate(t->n_slots * sizeof *t->slots);
+  t->slots = object_new(t->n_slots * sizeof *t->slots);
   for (size_t i = 0; i < old.n_slots; i++) {
     breath_tick();
     for (struct lock *l = old.slots[i], *next; l; l = next) {
@@ -140,7 +133,7 @@ static void drop_unused(struct lock_table *t, struct lock *l) {
 // --- holds ---
 
 static struct hold *hold_new(struct lock *l) {
-  if (l->first_used) return allocate(sizeof(struct hold));
+  if (l->first_used) return object_new(sizeof(struct hold));
   l->first_used = true;
   return &l->first;
 }

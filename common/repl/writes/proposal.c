@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "common/base/buf.h"
 #include "common/base/invariant.h"
-#include "common/base/log.h"
 #include "common/base/tunables.h"
 
 enum { PATIENCE_MS = 5000 };
@@ -24,8 +24,7 @@ void proposals_free(struct proposals *ps) {
 }
 
 struct proposal *proposal_new(uint64_t writer) {
-  struct proposal *p = calloc(1, sizeof *p);
-  if (!p) log_fatal("REPL", "Out of memory for a proposal", NULL);
+  struct proposal *p = object_new(sizeof *p);
   p->refs = 1;
   p->owner.writer = writer;
   return p;

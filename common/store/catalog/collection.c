@@ -312,8 +312,7 @@ static int by_ns(const void *a, const void *b) {
 }
 
 void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collection *c), void *ctx) {
-  struct collected all = {.list = calloc(map_count(s->by_ns) + 1, sizeof(*all.list))};
-  if (!all.list) memory_exhausted(0);
+  struct collected all = {.list = object_new((map_count(s->by_ns) + 1) * sizeof(*all.list))};
   map_each(s->by_ns, collect, &all);
   qsort(all.list, all.n, sizeof(*all.list), by_ns);
   bool more = true;

@@ -8,6 +8,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/path.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/pipeline/windows/window.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
 
@@ -165,26 +166,6 @@ static bool parse_by(struct stage_parser *p, struct densify *d, const bson_value
   return true;
 }
 
-// {$dateAdd: {startDate: "$v", unit, amount}} or {$add: ["$v", step]}
-static bool parse_advance(struct stage_parser *p, struct densify *d) {
-  bson_t *spec = arena_bson(p->arena), args;
-  if (d->unit) {
-    bson_append_document_begin(spec, "$dateAdd", -1, &args);
-    bson_append_utf8(&args, "startDate", -1, "$v", -1);
-    bson_append_utf8(&args, "unit", -1, d->unit, -1);
-    doc_append_value(&args, "amount", &d->step);
-    bson_append_document_end(spec, &args);
-  } else {
-    bson_append_array_begin(spec, "$add", -1, &args);
-    bson_append_utf8(&args, "0", -1, "$v", -1);
-    doc_append_value(&args, "1", &d->step);
-    bson_append_array_end(spec, &args);
-  }
-  bson_value_t v = value_doc(spec);
-  d->advance = expression_parse(p->arena, &v, p->vars, p->err);
-  return d->advance != NULL;
-}
-
 static bool parse_options(struct stage_parser *p, const bson_value_t *spec, struct densify *d) {
   bson_value_t range = value_missing();
   d->lower = d->upper = d->least = d->greatest = value_missing();
@@ -222,7 +203,8 @@ static bool parse_options(struct stage_parser *p, const bson_value_t *spec, stru
     if (strcmp(d->by[i], d->field) == 0)
       return error_set(p->err, 8993000, "partitionByFields cannot include field that is being densified");
   }
-  return parse_advance(p, d);
+  bson_value_t unit = d->unit ? value_strn(d->unit, strlen(d->unit)) : value_missing();
+  return (d->advance = window_parse_offset(p, &d->step, &unit)) != NULL;
 }
 
 // Whether a partition has seen all its documents when the next one begins.

@@ -64,6 +64,8 @@ bool window_run_accumulator(const struct window_rows *rows, const struct window_
 
 // {documents: [-1, 0]} or {range: [-1, 0], unit: "day"}; missing: the whole partition.
 bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, struct window_bounds *out);
+// Returns the expression that adds the offset to the field `v`. The unit is missing for numbers.
+struct expression *window_parse_offset(struct stage_parser *s, const bson_value_t *offset, const bson_value_t *unit);
 
 // A row's document, as column_doc() gives it; $meta is that of this row from now on.
 const bson_t *window_row(const struct window_rows *rows, size_t i, bson_t *view);

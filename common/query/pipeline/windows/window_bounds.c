@@ -13,9 +13,7 @@ static bool bad(struct window_parser *p, const char *text) {
 }
 
 // {$add: ["$v", offset]} or {$dateAdd: {startDate: "$v", unit, amount: offset}}
-static bool parse_edge(struct window_parser *p, const bson_value_t *offset, const bson_value_t *unit,
-                       struct window_bound *b) {
-  struct stage_parser *s = p->stage;
+struct expression *window_parse_offset(struct stage_parser *s, const bson_value_t *offset, const bson_value_t *unit) {
   bson_t *spec = arena_bson(s->arena), args;
   if (value_is_missing(unit)) {
     bson_append_array_begin(spec, "$add", -1, &args);
@@ -30,8 +28,7 @@ static bool parse_edge(struct window_parser *p, const bson_value_t *offset, cons
     bson_append_document_end(spec, &args);
   }
   bson_value_t v = value_doc(spec);
-  b->edge = expression_parse(s->arena, &v, s->vars, s->err);
-  return b->edge != NULL;
+  return expression_parse(s->arena, &v, s->vars, s->err);
 }
 
 // Replaces the expression in *v with its constant value.
@@ -55,7 +52,7 @@ static bool parse_bound(struct window_parser *p, bson_value_t *v, bool range, co
   if (!value_is_missing(unit) && !value_is_integral(v, &b->offset)) {
     return bad(p, "With 'unit', range-based bounds must be an integer");
   }
-  return parse_edge(p, v, unit, b);
+  return (b->edge = window_parse_offset(p->stage, v, unit)) != NULL;
 }
 
 static bool in_order(const struct window_bounds *b, const bson_value_t ends[2]) {
