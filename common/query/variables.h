@@ -18,7 +18,7 @@ struct variables {
   bool no_document;  // `let` itself is parsed: there are no fields
   bool names_only;   // the values in `let` stand for others: what is parsed is not run
   bool fails_late;   // as in updates: a constant that cannot be evaluated is an error only when a document needs it
-  bool scripts;      // something that was parsed runs JavaScript
+  int scripts;       // how many of the parsed expressions and accumulators run JavaScript
   int64_t now_ms;    // $$NOW; may be changed between evaluations
   uint64_t seed;     // gives each parsed $rand a seed (match/random_seed.h); 0 = every evaluation draws again
   const struct collation *collation;

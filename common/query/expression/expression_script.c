@@ -11,7 +11,7 @@ static bool take_script(struct expr_parser *p, struct expression *e, const struc
   if (!script_of(p->arena, &body->constant, s) || (s->scope && e->op->parse))
     return error_set(p->err, 31262, "the body of a function must be a string or code");
   e->extra = s;
-  p->vars->scripts = true;
+  p->vars->scripts++;
   return true;
 }
 
@@ -54,6 +54,18 @@ static bool call_where(const struct expr_call *c, bson_value_t *out) {
 
 static bool call_map(const struct expr_call *c, bson_value_t *out) {
   return run(c, SCRIPT_MAP, out);
+}
+
+static bool give_arguments(const struct expr_call *c, bson_value_t *out) {
+  *out = c->args[1];
+  return value_is_array(out) || call_function(c, out); // which reports the error
+}
+
+const struct script *expression_defer_script(struct expression *e) {
+  static const struct expr_operator arguments = {"$function", .call = give_arguments, .volatile_value = true};
+  if (!e->op || e->op->parse != parse_function) return NULL;
+  e->op = &arguments;
+  return e->extra;
 }
 
 // The internal ones are [code, what it is called with]; their code may have a scope.

@@ -45,7 +45,7 @@ bool script_run(const struct script *s, enum script_use use, const bson_value_t 
   const bson_t *answer = b->run_script(b, &call, s->scope, a, err);
   bson_destroy(&call);
   if (!answer) return false;
-  if (!doc_value(answer, "value", out))
+  if (!doc_value(answer, "value", out) || (use == SCRIPT_EACH && !value_is_array(out)))
     return error_set(err, failure_code(answer), "%s", doc_str(answer, "errmsg", ""));
   if (value_is_nullish(out)) *out = value_null();
   return true;

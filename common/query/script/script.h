@@ -20,6 +20,7 @@ enum script_use {
   SCRIPT_TEST, // whether f.call(subject) is true; the subject is also the global `obj`
   SCRIPT_MAP,  // what f.call(subject) emits: [{k, v}]
   SCRIPT_FOLD, // subject = f(subject, ...each) for each of args
+  SCRIPT_EACH, // [{value: f(...each)}] for each of args, or for the first ones if the calls are slow or return much
 };
 
 bool script_enabled(void);
@@ -31,5 +32,10 @@ bool script_of(struct arena *a, const bson_value_t *v, struct script *out);
 // JSInterpreterFailure for what the script throws, CommandNotSupported where the budget has no owner.
 bool script_run(const struct script *s, enum script_use use, const bson_value_t *subject, const bson_value_t *args,
                 struct budget *b, struct arena *a, bson_value_t *out, struct error *err);
+
+// If the expression is a $function, makes it evaluate to its arguments, and returns the script, which the caller then
+// has to run. Otherwise returns NULL.
+struct expression;
+const struct script *expression_defer_script(struct expression *e);
 
 #endif

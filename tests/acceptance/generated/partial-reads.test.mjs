@@ -1,5 +1,5 @@
-// A scan that reads only the heads of large documents, and a script that converts fields at their first use, return the
-// same results as the plain paths.
+// A scan that reads only the heads of large documents, a script that converts fields at their first use, and a $group that
+// sends its calls of a script together return the same results as the plain paths.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Binary, Double, Long, ObjectId } from 'mongodb';
@@ -113,4 +113,28 @@ test('a script converts only the fields that it uses', async () => {
     return counts;
   }`;
   assert.deepEqual(await call(body, Object.fromEntries(times(100, i => [`f${i}`, { id: Long.fromNumber(i) }]))), [1, 100]);
+});
+
+const spilling = connect((await newMember('--setParameter', 'internalDocumentSourceGroupMaxMemoryBytes=2000')).host, {});
+/** A $group sends its calls together only if the $function is an accumulator's whole input. */
+const oneByOne = expression => ({ $let: { vars: {}, in: expression } });
+const group = (run, documents, spec) => run('db', { aggregate: 1, pipeline: [{ $documents: { $literal: documents } }, { $group: spec }], cursor: { batchSize: 1000 } })
+  .then(reply => batch(reply).map(show).sort(), error => error.code);
+
+/** `n` counts the calls of a command, and `kept` outlives them. */
+const RESULTS = [
+  'd.a', 'n', 'd', '[n, Object.keys(d)]', '(d.a = n, delete d.b, d)', '(kept.n = n, kept)', 'undefined', 'n % 3 ? { value: d.b } : null', '"x".repeat(n % 7 * 3000)',
+  '(n % 20 || sleep(12), n)', 'n === 70 ? missing : n', 'n === 9 ? Symbol() : NumberLong(n)', '(Date.now = null, new Date(n))',
+];
+
+generatedTest('a $group has the same results with calls that are sent together', { seed: seed(), rounds: 80, quickRounds: 30 }, async r => {
+  const script = result => ({ $function: { body: `function (d) { n = (globalThis.n || 0) + 1; kept = globalThis.kept || {}; return ${result} }`, args: r.pick([['$$ROOT'], ['$$ROOT'], ['$$ROOT', '$b'], '$list']), lang: 'js' } });
+  const documents = times(r.pick([0, 1, 5, 150]), i => drawDocument(r, i)), input = script(r.pick(RESULTS)), run = r.pick([member, spilling]);
+  const accumulator = r.pick([...['$push', '$push', '$sum', '$last', '$max', '$mergeObjects'].map(name => v => ({ [name]: v })), v => ({ $firstN: { n: 3, input: v } }), v => ({ $top: { sortBy: { _id: -1 }, output: v } })]);
+  const others = { _id: r.pick([null, '$k', '$_id']), count: { $sum: 1 }, ...r.chance(0.2) && { second: { $push: oneByOne(script('n')) } } };
+  r.note({ others, v: accumulator(input) });
+  const [together, expected] = [await group(run, documents, { ...others, v: accumulator(input) }), await group(run, documents, { ...others, v: accumulator(oneByOne(input)) })];
+  // A batch fails with a script's error before the accumulator has seen the earlier results.
+  if (typeof expected === 'number' && '$mergeObjects' in accumulator(input)) assert.equal(typeof together, 'number');
+  else assert.deepEqual(together, expected);
 });

@@ -1,4 +1,4 @@
-// The confinement of a daemon's script workers. tests/unit/common/query/test_sandbox.c tests the filter itself.
+// The confinement and the round trips of a daemon's script workers. tests/unit/common/query/test_sandbox.c tests the filter itself.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -27,7 +27,7 @@ async function start(t, wrapper) {
   const run = async body => (await client.db('test').aggregate([
     { $documents: [{}] }, { $set: { value: { $function: { body: `function () { ${body} }`, args: [], lang: 'js' } } } },
   ]).next()).value;
-  return { pid: server.process.pid, run };
+  return { pid: server.process.pid, run, db: client.db('test') };
 }
 
 function readProcessFile(pid, name) {
@@ -68,4 +68,14 @@ test('without seccomp, scripts run only if the user allows it', async t => {
   }
   const { run } = await start(t, ['env', 'SHARDLET_UNCONFINED_SCRIPTS=1', wrapper]);
   assert.equal(await run('return 1'), 1);
+});
+
+test('a $group needs few round trips for the calls of a $function', async t => {
+  const { pid, db } = await start(t), input = { $function: { body: 'function (a) { return a }', args: ['$a', 'x'.repeat(2500)], lang: 'js' } };
+  const sum = v => db.aggregate([{ $documents: Array.from({ length: 2000 }, (_, a) => ({ a })) }, { $group: { _id: null, v: { $sum: v } } }]).next();
+  const answers = () => Number(/syscw: (\d+)/.exec(readProcessFile(childOf(pid), 'io'))[1]);
+  const together = await sum(input), few = answers();
+  assert.ok(few < 200, `${few} answers`);
+  assert.deepEqual(together, await sum({ $add: [input, 0] }));
+  assert.equal(answers() - few, 2000);
 });

@@ -24,6 +24,7 @@ static bool parse_script(struct accumulator_parser *p, const char *name, const b
   if (!script_enabled()) return error_set(p->err, 31264, "JavaScript is switched off on this server (--noscripting)");
   const struct expression *e = expression_parse(p->arena, spec, p->vars, p->err);
   if (!e) return false;
+  p->vars->scripts++;
   if (!expression_is_constant(e, &code))
     return error_set(p->err, 4544701, "'%s' of %s must be a constant", name, p->name);
   return script_of(p->arena, &code, out) ||

@@ -20,10 +20,11 @@
 #include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/pipeline/stages/bucket_key.h"
+#include "common/query/script/script.h"
 #include "common/query/spill/runs.h"
 #include "common/query/variables.h"
 
-enum { RECENT_BITS = 10, MAX_RECENT_BYTES = 64 };
+enum { RECENT_BITS = 10, MAX_RECENT_BYTES = 64, BATCH_CALLS = 64, BATCH_BYTES = 48 << 10 };
 
 struct group_field {
   const char *name;
@@ -37,6 +38,18 @@ struct group {
   struct accumulator *accumulators;
 };
 
+// A round trip to a script's process takes longer than a short script, so the calls of a $function that is an
+// accumulator's whole input are sent together. It must be the only script so far, or the order of calls could change.
+struct script_batch {
+  const struct script *script;
+  const struct accumulator_call *of;
+  struct arena *held; // the arguments
+  size_t bytes;
+  bson_value_t arguments[BATCH_CALLS];
+  struct accumulator *accumulators[BATCH_CALLS]; // that take the results
+  size_t n, answered; // the calls that wait, and those of the last answer, which are few if the script is slow
+};
+
 struct group_stage {
   struct expression *id;
   struct group_field *fields;
@@ -44,6 +57,7 @@ struct group_stage {
   bool partial, merging;
   uint64_t order_seed;               // 0 = the orders are not varied
   const struct field_subset *subset; // see plan_subset(); NULL = all expressions read the document itself
+  struct script_batch *batch;        // NULL = none
   // Running.
   struct arena *held; // the groups in memory
   struct key_table by_key;
@@ -129,6 +143,13 @@ static void plan_subset(struct stage *s, struct group_stage *g) {
   if (stays_wide && readers > 1) g->subset = dependencies_fields(&all);
 }
 
+static void plan_batch(struct stage *s, struct group_stage *g, const struct accumulator_call *call) {
+  const struct script *script = call->sort ? NULL : expression_defer_script(call->input); // a sort needs the document
+  if (!script) return;
+  g->batch = arena_alloc(s->pipeline->arena, sizeof *g->batch);
+  *g->batch = (struct script_batch){script, call, stage_arena(s)};
+}
+
 static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   struct group_stage *g = arena_zalloc(p->arena, sizeof *g);
   size_t n;
@@ -157,6 +178,7 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   bson_value_t constant;
   g->has_one_group = expression_is_constant(g->id, &constant);
   plan_subset(s, g);
+  for (size_t i = 0; i < g->n_fields && p->vars->scripts == 1; i++) plan_batch(s, g, &g->fields[i].call);
   g->held = stage_arena(s);
   arena_on_free(p->arena, free_groups, g);
   arena_holds_bytes(p->arena, &g->bytes);
@@ -297,11 +319,51 @@ static void begin_shortcuts(struct stage *s, struct group_stage *g) {
   if (!g->has_one_group) g->recent = arena_zalloc(a, sizeof(struct group *) << RECENT_BITS);
 }
 
+static bool add_to_batch(struct script_batch *b, struct accumulator *a, const bson_t *doc, struct arena *scratch,
+                         struct error *err) {
+  bson_value_t arguments;
+  if (!expression_eval(a->call->input, scratch, doc, &arguments, err)) return false;
+  b->arguments[b->n] = value_copy(b->held, &arguments);
+  b->accumulators[b->n++] = a;
+  b->bytes += arguments.value.v_doc.data_len;
+  return true;
+}
+
+static bool batch_is_full(const struct script_batch *b) {
+  return b && (b->n == BATCH_CALLS || b->n >= 2 * b->answered || b->bytes > BATCH_BYTES);
+}
+
 static bool take_input(struct stage *s, struct accumulator *a, const bson_t *doc, bool merging, struct error *err) {
+  struct script_batch *batch = ((struct group_stage *)s->state)->batch;
+  if (batch && a->call == batch->of) return add_to_batch(batch, a, doc, s->scratch, err);
   const bson_value_t *known = merging ? NULL : field_slots_value(a->call->input, doc);
   if (!known) return accumulator_take(a, doc, merging, s->scratch, err);
   a->doc = doc;
   return a->type->add(a, known, err) && budget_spend(a->call->budget, 1, err);
+}
+
+// Makes the waiting calls, and gives each result to its accumulator.
+static bool run_batch(struct group_stage *g, struct error *err) {
+  struct script_batch *b = g->batch;
+  if (!b) return true;
+  for (size_t done = 0; done < b->n; done += b->answered) {
+    struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+    struct bson_array waiting = {.bson = arena_bson(scratch)};
+    for (size_t i = done; i < b->n; i++) bson_array_add_value(&waiting, b->arguments[i]);
+    bson_value_t calls = value_array(waiting.bson), results, v;
+    if (!script_run(b->script, SCRIPT_EACH, NULL, &calls, b->of->budget, scratch, &results, err)) return false;
+    b->answered = 0;
+    for (bson_iter_t it = value_elements(&results); b->answered < waiting.n && bson_iter_next(&it);) {
+      struct accumulator *a = b->accumulators[done + b->answered++];
+      size_t before = a->bytes;
+      if (!doc_value(ITER_DOC(&it), "value", &v) || value_is_nullish(&v)) v = value_null();
+      if (!a->type->add(a, &v, err)) return false;
+      g->bytes += a->bytes - before;
+    }
+  }
+  b->n = b->bytes = 0;
+  arena_reset(b->held);
+  return true;
 }
 
 static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
@@ -318,7 +380,7 @@ static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc
     if (!take_input(s, a, g->fields[i].reads_subset ? subset : doc, g->merging, err)) return false;
     g->bytes += a->bytes - before;
   }
-  return true;
+  return !batch_is_full(g->batch) || run_batch(g, err);
 }
 
 static int by_key(const void *a, const void *b) {
@@ -370,8 +432,9 @@ static bool collect(struct stage *s, struct group_stage *g, struct error *err) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) break;
     if (!accumulate(s, g, doc, err)) return false;
-    if (g->bytes + arena_bytes(g->held) > memory && !write_run(s, g, err)) return false;
+    if (g->bytes + arena_bytes(g->held) > memory && !(run_batch(g, err) && write_run(s, g, err))) return false;
   }
+  if (!run_batch(g, err)) return false;
   g->collected = true;
   if (g->order_seed) displace((void **)g->groups, g->n, g->order_seed);
   return !g->runs || (write_run(s, g, err) && runs_next(g->runs, &g->ahead, err));

@@ -4,6 +4,7 @@
   var UNKNOWN_ERROR = 8, INTERPRETER_FAILURE = 139, CODE = Symbol('code');
   var LAST_MATCH = /\bRegExp\s*(\[|\.\s*(\$|input|last|left|right))/;
   var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
+  var EACH_MS = 10, EACH_BYTES = 8192, now = Date.now; // several calls must stay within the limits of one
   var compiled = Object.create(null);
 
   // The daemon accepts only the codes that failure_code() in script.c lists.
@@ -64,6 +65,14 @@
     },
     function fold(f, first, calls) {
       return calls.reduce(function (state, args) { return f.apply({}, [state].concat(args)); }, first);
+    },
+    function each(f, _subject, calls) {
+      var results = [], bytes = 0, end = now() + EACH_MS;
+      for (var i = 0; i < calls.length && (i === 0 || (bytes < EACH_BYTES && now() < end)); i++) {
+        results[i] = internal.copy({ value: f.apply({}, calls[i]) }); // a later call may change the value
+        bytes += internal.size(results[i]);
+      }
+      return results;
     }
   ];
 
