@@ -19,14 +19,8 @@ struct balancer {
   bool drained; // the last message of an ended thread has been handled
 };
 
-static void *allocate(size_t size) {
-  void *p = calloc(1, size);
-  if (!p) log_fatal("BALANCER", "Out of memory", NULL);
-  return p;
-}
-
 static struct balancer_order *order(struct balancer *b, enum balancer_order_kind what) {
-  struct balancer_order *o = allocate(sizeof *o);
+  struct balancer_order *o = object_new(sizeof *o);
   o->to = b->thread;
   o->what = what;
   return o;
@@ -61,8 +55,8 @@ static void append_obstacles(void *balancer, bson_t *reply) {
 }
 
 struct balancer *balancer_new(struct loop *l) {
-  struct balancer *b = allocate(sizeof *b);
-  struct balancer_thread *t = b->thread = allocate(sizeof *t);
+  struct balancer *b = object_new(sizeof *b);
+  struct balancer_thread *t = b->thread = object_new(sizeof *t);
   b->loop = l;
   t->loop = loop_new();
   loop_secure(t->loop, loop_security(l));
@@ -146,7 +140,7 @@ bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct er
 bool balancer_ask(struct operation *op, struct balancer *b, const char *ns, struct collection_balance *out,
                   struct error *err) {
   if (!b) return refuse_shutdown(err);
-  struct balancer_question *q = allocate(sizeof *q);
+  struct balancer_question *q = object_new(sizeof *q);
   q->asker = b;
   (void)snprintf(q->ns, sizeof q->ns, "%s", ns);
   struct balancer_order *o = order(b, ORDER_ASK);

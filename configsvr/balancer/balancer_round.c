@@ -4,6 +4,9 @@
 //
 // The round first looks for migrations that neither orphans nor a recent failure block. Only the shards that remain
 // available then repeat a failed migration. The round also reports what hinders it (obstacles.h).
+//
+// A drain takes a round for each chunk, so its rounds do not read all collections. They continue in the order of the
+// names, and only one round in each interval examines everything.
 #include <time.h>
 
 #include "common/base/clock.h"
@@ -15,6 +18,7 @@
 
 enum {
   COLLECTIONS_PER_QUERY = 100,
+  COLLECTIONS_PER_DRAIN_QUERY = 8,
   SELECTION_MS = 5000,     // after this time, a round examines no further collections
   READ_TIMEOUT_MS = 60000, // limits all reads that precede the migrations
   ZONE_BOUNDS_PER_CHUNK = 64,
@@ -143,14 +147,7 @@ static size_t select_balanced(struct collection_view *list, size_t n) {
   return kept;
 }
 
-static bool choose_migrations(struct round *r, struct error *err) {
-  struct collection_view *list;
-  size_t n;
-  if (!view_read_collections(r->op, r->term, NULL, &list, &n, err)) return false;
-  n = select_balanced(list, n);
-  failed_moves_keep_only(r->term->failures, list, n);
-  r->moves = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->moves);
-  r->chosen = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->chosen);
+static bool choose_among(struct round *r, struct collection_view *list, size_t n, struct error *err) {
   for (size_t i = 0; i < n; i++) {
     if (available_shards(r) < 2 || clock_mono_ms() - r->began_ms > SELECTION_MS) break;
     if (i % COLLECTIONS_PER_QUERY == 0) {
@@ -162,6 +159,35 @@ static bool choose_migrations(struct round *r, struct error *err) {
     if (!op_check(r->op, err)) return false;
     log_warn("BALANCER", "A collection could not be balanced", "namespace:s error:e", list[i].type.ns, &why);
   }
+  return true;
+}
+
+// Examines the collections from `ns` on, until it has chosen a migration.
+static bool continue_drain(struct round *r, const char *ns, struct error *err) {
+  struct collection_view *list;
+  for (size_t n = COLLECTIONS_PER_DRAIN_QUERY; !r->n && n == COLLECTIONS_PER_DRAIN_QUERY;) {
+    if (!view_read_collections(r->op, r->term, ns, COLLECTIONS_PER_DRAIN_QUERY, &list, &n, err)) return false;
+    if (n) ns = list[n - 1].type.ns;
+    if (!choose_among(r, list, select_balanced(list, n), err)) return false;
+  }
+  return true;
+}
+
+static bool choose_migrations(struct round *r, struct error *err) {
+  struct collection_view *list;
+  size_t n;
+  r->moves = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->moves);
+  r->chosen = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->chosen);
+  bool continues = r->term->drained_ns.len && r->began_ms - r->term->last_full_ms < r->view.interval_ms;
+  if (continues && !continue_drain(r, buf_str(&r->term->drained_ns), err)) return false;
+  buf_clear(&r->term->drained_ns);
+  if (r->n) return true;
+  r->obstacles = obstacles_new(r->op->arena, &r->view); // they are found again
+  r->term->last_full_ms = r->began_ms;
+  if (!view_read_collections(r->op, r->term, NULL, 0, &list, &n, err)) return false;
+  n = select_balanced(list, n);
+  failed_moves_keep_only(r->term->failures, list, n);
+  if (!choose_among(r, list, n, err)) return false;
   for (size_t i = 0; i < n && list[i].sizes && available_shards(r) >= 2; i++)
     if (failed_moves_has(r->term->failures, list[i].type.ns)) retry_for_collection(r, &list[i]);
   return true;
@@ -248,6 +274,8 @@ static bool run_migrations(struct round *r, struct error *err) {
   r->op->deadline_ms = OPERATION_NO_DEADLINE; // each migration has its own limits
   r->moved = moves_run(r->op, r->term, &r->view, r->moves, r->n);
   r->migrated_ms = clock_mono_ms() - start;
+  if (r->moved == r->n && r->moves[0].reason == REASON_DRAINING)
+    buf_printf(&r->term->drained_ns, "%s", r->moves[0].collection->ns);
   return op_check(r->op, err);
 }
 
@@ -328,8 +356,8 @@ bool balancer_evaluate(struct operation *op, struct balancer_term *term, const c
   struct balancer_view v = {0};
   struct collection_view *c;
   size_t n;
-  if (!view_read_collections(op, term, ns, &c, &n, err)) return false;
-  if (n == 0 || c->type.unsplittable)
+  if (!view_read_collections(op, term, ns, 1, &c, &n, err)) return false;
+  if (n == 0 || strcmp(c->type.ns, ns) != 0 || c->type.unsplittable)
     return error_set(err, ERR_NamespaceNotSharded, "Collection unsharded or undefined");
   if (!view_read_settings(op, term, &v, err) || !view_read_shards(op, term, &v, err) ||
       !view_read_sizes(op, &v, c, 1, err) || !view_open(op, term, c, err)) {

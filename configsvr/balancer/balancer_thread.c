@@ -16,8 +16,7 @@ enum { ASK_TIMEOUT_MS = 30000 };
 static const char question_name[] = "BalancerStatus";
 
 static void report(struct balancer_thread *t) {
-  struct balancer_report *r = malloc(sizeof *r);
-  if (!r) log_fatal("BALANCER", "Out of memory", NULL);
+  struct balancer_report *r = object_new(sizeof *r);
   *r = t->report;
   if (r->obstacles) r->obstacles = bson_copy(r->obstacles);
   loop_post(t->daemon_loop, t->apply_report, r);
@@ -48,14 +47,14 @@ static void balancer_term_unref(struct balancer_term *term) {
   failed_moves_free(term->failures);
   shard_registry_free(term->shards);
   if (term->config) replica_set_unwatch(term->config);
+  buf_free(&term->drained_ns);
   free(term);
   t->terms_alive--;
   if (t->quitting) quit_when_idle(t);
 }
 
 static struct balancer_term *term_new(struct balancer_thread *t, struct error *err) {
-  struct balancer_term *term = calloc(1, sizeof *term);
-  if (!term) log_fatal("BALANCER", "Out of memory", NULL);
+  struct balancer_term *term = object_new(sizeof *term);
   *term = (struct balancer_term){.refs = 1, .thread = t, .number = t->wanted_term, .last_merge_ms = clock_mono_ms()};
   t->terms_alive++;
   term->routings = map_new();

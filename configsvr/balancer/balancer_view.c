@@ -68,17 +68,18 @@ bool view_is_balanced(const struct collection_view *c) {
   return !t->no_balance && t->allow_migrations && t->permit_migrations && !t->defragment && !t->unsplittable;
 }
 
-bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns,
+bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns, int64_t most,
                            struct collection_view **out, size_t *n, struct error *err) {
   const bson_t **docs;
   bson_t *filter = arena_bson(op->arena);
-  if (ns) bson_append_utf8(filter, "_id", -1, ns, -1);
-  if (!catalog_find(op, term->config, "collections", filter, NULL, 0, &docs, n, err)) return false;
+  if (ns) BCON_APPEND(filter, "_id", "{", "$gte", BCON_UTF8(ns), "}");
+  const bson_t *sort = ns ? doc_of_int32(op->arena, "_id", 1) : NULL;
+  if (!catalog_find(op, term->config, "collections", filter, sort, most, &docs, n, err)) return false;
   *out = arena_zalloc(op->arena, *n * sizeof **out);
   for (size_t i = 0; i < *n; i++)
     if (!collection_type_parse(op->arena, docs[i], &(*out)[i].type, err))
       return error_prefix(err, "config.collections");
-  random_shuffle(*out, *n, sizeof **out);
+  if (!ns) random_shuffle(*out, *n, sizeof **out);
   return true;
 }
 
@@ -95,16 +96,15 @@ struct size_query {
 };
 
 static const bson_t *size_command(struct arena *a, const struct collection_view *list, size_t n) {
-  bson_t *body = arena_bson(a), array, one;
-  bson_append_int32(body, "_shardsvrGetStatsForBalancing", -1, 1);
-  bson_append_array_begin(body, "collections", -1, &array);
+  bson_t *body = doc_of_int32(a, "_shardsvrGetStatsForBalancing", 1), one;
+  struct bson_array array = BSON_ARRAY_BEGIN(body, "collections");
   for (size_t i = 0; i < n; i++) {
-    bson_append_document_begin(&array, arena_printf(a, "%zu", i), -1, &one);
+    bson_array_begin_doc(&array, &one);
     bson_append_utf8(&one, "ns", -1, list[i].type.ns, -1);
     doc_append_uuid(&one, "UUID", list[i].type.uuid);
-    bson_append_document_end(&array, &one);
+    bson_array_end_doc(&array, &one);
   }
-  bson_append_array_end(body, &array);
+  bson_array_end(body, &array);
   bson_append_int32(body, "scaleFactor", -1, 1);
   bson_append_bool(body, "withOrphans", -1, true);
   return body;
@@ -125,15 +125,13 @@ static void take_orphans(struct arena *a, struct collection_view *c, size_t shar
 }
 
 static void take_sizes(const struct size_query *q, size_t shard, const bson_t *reply) {
-  bson_iter_t it, stat;
-  if (!bson_iter_init_find(&it, reply, "stats") || !bson_iter_recurse(&it, &stat)) return;
-  while (bson_iter_next(&stat)) {
-    const bson_t *one = ITER_DOC(&stat);
-    const char *ns = doc_str(one, "namespace", "");
+  bson_t one;
+  for (struct array_reader stats = array_at(reply, "stats"); array_next_doc(&stats, &one);) {
+    const char *ns = doc_str(&one, "namespace", "");
     for (size_t i = 0; i < q->n; i++) {
       if (strcmp(q->list[i].type.ns, ns) != 0) continue;
-      q->list[i].sizes[shard] = doc_i64(one, "collSize", 0);
-      take_orphans(q->arena, &q->list[i], shard, one);
+      q->list[i].sizes[shard] = doc_i64(&one, "collSize", 0);
+      take_orphans(q->arena, &q->list[i], shard, &one);
     }
   }
 }

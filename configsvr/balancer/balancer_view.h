@@ -17,6 +17,8 @@ struct balancer_term {
   struct map *routings;  // ns -> struct routing: kept, so that a round reads only what changed
   int64_t last_merge_ms; // when the auto-merger last ran (or the term began)
   int64_t last_batch_ms; // when migrations were last started
+  int64_t last_full_ms;  // when a round last read all collections
+  struct buf drained_ns; // the collection of which the last round has drained a chunk, or empty
   struct failed_moves *failures;
   // Reports an array of obstacles to the daemon, in place of the previous one.
   void (*report_obstacles)(struct balancer_thread *t, const bson_t *obstacles);
@@ -57,8 +59,8 @@ struct collection_view {
 
 bool view_read_settings(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err);
 bool view_read_shards(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err);
-// Reads one collection, or all of them in random order if `ns` is NULL.
-bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns,
+// Reads up to `most` collections in the order of their names, from `ns` on. If `ns` is NULL, reads all in random order.
+bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns, int64_t most,
                            struct collection_view **out, size_t *n, struct error *err);
 bool view_is_balanced(const struct collection_view *c); // Returns false if the collection's flags exempt it.
 // Asks every shard for the sizes and the orphans of these collections.

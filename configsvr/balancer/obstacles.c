@@ -131,7 +131,7 @@ static bool add_for_collections(struct operation *op, struct balancer_term *term
   struct collection_view *list;
   struct error err = {0};
   size_t n;
-  if (!view_read_collections(op, term, NULL, &list, &n, &err)) return false;
+  if (!view_read_collections(op, term, NULL, 0, &list, &n, &err)) return false;
   *is_empty = true;
   for (struct collection_view *c = list; c < list + n; c++) {
     if (!view_open(op, term, c, &err)) return false;

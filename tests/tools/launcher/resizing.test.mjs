@@ -119,3 +119,18 @@ test('the launcher follows members that a user adds and removes', async t => {
   await reconfigure(connect(`mongodb://${host}/`, { replicaSet: 'sh1' }), members => members.filter(m => m.host === host));
   await until(async () => named(await cluster.status(), 'sh1').state === 'removed');
 });
+
+test('a drain does not examine all collections for each chunk', async t => {
+  const { cluster, connect, member, stop } = await startForFaults({ setParameter: { balancerRoundIntervalMs: 3600000 } });
+  t.after(stop);
+  const admin = connect(cluster.uri).db('admin'), config = (await member('cfg', 'primary')).db('admin'), CHUNKS = 30, COLLECTIONS = 20;
+  const examined = async () => (await config.command({ top: 1 })).totals['config.tags'].queries.count;
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  for (let i = 0; i < COLLECTIONS; i++) await admin.command({ shardCollection: `app.c${i}`, key: { k: 1 } });
+  await admin.command({ moveChunk: 'app.c1', find: { k: 0 }, to: 'sh2', _waitForDelete: true });
+  for (let k = 1; k < CHUNKS; k++) await admin.command({ split: 'app.c1', middle: { k } });
+  const before = await examined();
+  await cluster.removeShard('sh2');
+  const reads = await examined() - before;
+  assert.ok(reads >= CHUNKS && reads < CHUNKS + 7 * COLLECTIONS, `${reads} reads of the zones`);
+});
