@@ -12,13 +12,12 @@
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/direct_shards.h"
+#include "deploy/cli/cluster/shards.h"
 #include "deploy/cli/direct.h"
 #include "deploy/cli/help.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
-
-enum { DRAIN_POLL_US = 200000 };
 
 static void append_peers(const struct command_line *line, bson_t *request) {
   struct bson_array peers = {.bson = arena_bson(line->arena)};
@@ -150,7 +149,8 @@ int command_remove_shard(const char *name, struct command_line *line) {
   const char *progress = "";
   if (!line->n_words && locate_bypasses_launcher(line))
     return print_error(&(struct error){.code = ERR_BadValue, .message = "The shard to remove is missing."});
-  for (const bson_t *reply; (reply = resize(line, request, progress)); (void)usleep(DRAIN_POLL_US)) {
+  for (const bson_t *reply; (reply = resize(line, request, progress));
+       uv_sleep((unsigned)shard_drain_pause_ms(reply))) {
     bool completed = !strcmp(doc_str(reply, "state", ""), "completed");
     if (strcmp(doc_str(reply, "text", ""), progress) != 0) {
       if (completed || !json) reply_print(line, reply);

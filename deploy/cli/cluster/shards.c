@@ -13,7 +13,7 @@
 #include "deploy/cli/cluster/targets.h"
 #include "deploy/cli/test/router_requests.h"
 
-enum { START_MS = 60000, CALL_MS = 10000, POLL_MS = 20, DRAIN_POLL_MS = 200 };
+enum { START_MS = 60000, CALL_MS = 10000, POLL_MS = 20 };
 
 static bool call_fleet(struct operation *op, void *fleet, const char *name, const char *db, const bson_t *body,
                        const bson_t **reply, struct error *err) {
@@ -154,6 +154,14 @@ bool shard_drain(struct operation *op, const struct cluster_access *c, const cha
   return help_draining(op, c, name, status, &remaining, progress && !strcmp(progress, text), err);
 }
 
+// A step lists all collections of the shard, so a long drain takes few. No chunk migrates faster than CHUNK_MS.
+int64_t shard_drain_pause_ms(const bson_t *reply) {
+  enum { CHUNK_MS = 10, SHORTEST_MS = 200, LONGEST_MS = 5000 };
+  bson_t remaining;
+  int64_t chunks = doc_doc(reply, "remaining", &remaining) ? doc_i64(&remaining, "chunks", 0) : 0;
+  return BSON_MIN(BSON_MAX(chunks * CHUNK_MS, SHORTEST_MS), LONGEST_MS);
+}
+
 struct removal {
   struct fleet *fleet;
   struct set *set;
@@ -192,7 +200,7 @@ static bool drain_step(struct operation *op, void *ctx, bool *more, struct error
     event_say(f, completed ? "removed" : "draining", fleet_next(f, NULL, x->set), "%s", text);
   }
   *more = x->wait && !completed;
-  return ok && (*more ? op_sleep(op, DRAIN_POLL_MS, err) : bson_concat(x->reply, step));
+  return ok && (*more ? op_sleep(op, shard_drain_pause_ms(step), err) : bson_concat(x->reply, step));
 }
 
 bool shard_remove(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {

@@ -19,5 +19,6 @@ bool shard_add_set(struct operation *op, const struct cluster_access *c, const c
 // Starts or advances the removal of a shard. `progress` is the text of the preceding step's reply, or NULL.
 bool shard_drain(struct operation *op, const struct cluster_access *c, const char *name, const char *progress,
                  bson_t *reply, struct error *err);
+int64_t shard_drain_pause_ms(const bson_t *reply); // Returns the time to wait between this reply and the next step.
 
 #endif
