@@ -5,7 +5,7 @@
 #   docker build -f deploy/Dockerfile --target tarball --output build/release .  the tarball; also --target npm and --target deb
 #
 # With --platform linux/amd64 or linux/arm64, the program is cross-compiled on the machine's own processor.
-# The builder without BuildKit runs all stages before its target, so the slim image comes as early as possible.
+# The builder without BuildKit runs all stages before its target, so the images come first, and --target full saves time.
 # A checkout from Windows may have no executable bits, and that builder has no COPY --chmod, so the steps set them.
 
 # The image from whose /usr/bin the database tools are copied. Its C library must not be newer than Debian 12's.
@@ -97,6 +97,29 @@ WORKDIR /home/shardlet
 ENTRYPOINT []
 CMD ["bash"]
 
+FROM $TOOLS_IMAGE AS tools
+
+FROM debian:bookworm-slim AS full
+COPY deploy/image/follow-archive.sh /tmp/
+# The database tools need Kerberos, and Node.js needs libatomic.
+# Initialization scripts that were written for MongoDB's image call the other programs.
+RUN (bash /tmp/follow-archive.sh \
+  && apt-get install -y --no-install-recommends ca-certificates gosu jq libatomic1 libgssapi-krb5-2 openssl procps) >/tmp/log 2>&1 \
+  && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
+COPY --from=tools /usr/bin/mongodump /usr/bin/mongorestore /usr/bin/mongoimport /usr/bin/mongoexport /usr/bin/mongosta[t] \
+  /usr/share/doc/mongodb-database-tool[s] /opt/database-tools/
+COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
+COPY --from=files /image/common/ /
+RUN /usr/lib/shardlet/image/setup.sh \
+  && for name in mongosh mongo; do ln -s /usr/lib/shardlet/image/mongosh.sh /usr/local/bin/$name; done \
+  && ln -s /usr/local/bin/mongosh /usr/local/bin/mongo /opt/database-tools/mongo* /usr/bin/ && mongodump --version >/dev/null
+ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
+VOLUME /data
+EXPOSE 27017 27018 27019
+HEALTHCHECK --interval=5s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
+ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
+CMD ["cluster"]
+
 # The packages contain the static program, and Debian has S2 only as a shared library.
 FROM libraries AS s2
 RUN bash step 'Compiling S2' libraries-s2
@@ -140,25 +163,5 @@ RUN cd /package && npm pkg delete scripts && npm pack --silent
 FROM scratch AS npm
 COPY --from=npm-files /package/*.tgz /
 
-FROM $TOOLS_IMAGE AS tools
-
-FROM debian:bookworm-slim AS full
-COPY deploy/image/follow-archive.sh /tmp/
-# The database tools need Kerberos, and Node.js needs libatomic.
-# Initialization scripts that were written for MongoDB's image call the other programs.
-RUN (bash /tmp/follow-archive.sh \
-  && apt-get install -y --no-install-recommends ca-certificates gosu jq libatomic1 libgssapi-krb5-2 openssl procps) >/tmp/log 2>&1 \
-  && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
-COPY --from=tools /usr/bin/mongodump /usr/bin/mongorestore /usr/bin/mongoimport /usr/bin/mongoexport /usr/bin/mongosta[t] \
-  /usr/share/doc/mongodb-database-tool[s] /opt/database-tools/
-COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
-COPY --from=files /image/common/ /
-RUN /usr/lib/shardlet/image/setup.sh \
-  && for name in mongosh mongo; do ln -s /usr/lib/shardlet/image/mongosh.sh /usr/local/bin/$name; done \
-  && ln -s /usr/local/bin/mongosh /usr/local/bin/mongo /opt/database-tools/mongo* /usr/bin/ && mongodump --version >/dev/null
-ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
-VOLUME /data
-EXPOSE 27017 27018 27019
-HEALTHCHECK --interval=5s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
-ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
-CMD ["cluster"]
+# The last stage is the default.
+FROM full

@@ -29,7 +29,7 @@ async function checkManual() {
 async function buildImages() {
   // `run` builds the shell's image only if it is missing, so it could use an outdated one.
   for (const service of ['cfg1', 'shell', 'lab']) await run(`docker compose build ${service}`);
-  await run('docker build -t shardlet:latest -f deploy/Dockerfile --build-arg MAKE_ARGUMENTS ${TOOLS_IMAGE:+--build-arg TOOLS_IMAGE} .', { cwd: clone });
+  await run('docker build -t shardlet:latest -f deploy/Dockerfile --target full --build-arg MAKE_ARGUMENTS ${TOOLS_IMAGE:+--build-arg TOOLS_IMAGE} .', { cwd: clone });
 }
 
 async function checkTestcontainers() {
