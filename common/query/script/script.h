@@ -20,7 +20,7 @@ enum script_use {
   SCRIPT_TEST, // whether f.call(subject) is true; the subject is also the global `obj`
   SCRIPT_MAP,  // what f.call(subject) emits: [{k, v}]
   SCRIPT_FOLD, // subject = f(subject, ...each) for each of args
-  SCRIPT_EACH, // [{value: f(...each)}] for each of args, or for the first ones if the calls are slow or return much
+  SCRIPT_EACH, // [a number, or {value}]: f(...each) for each of args, or for the first ones if they are slow or large
 };
 
 bool script_enabled(void);

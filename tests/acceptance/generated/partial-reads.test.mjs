@@ -13,6 +13,7 @@ import { generatedTest, show, times } from './rounds.mjs';
 
 const HEADS = { internalReadHeadsFromBytes: 0, internalCompressDocumentBytes: 8000 };
 const [plain, member] = await Promise.all([{ internalReadHeadsFromBytes: 1 << 30 }, HEADS].map(async settings => connect((await newMember(...asOptions(settings))).host, {})));
+const spilling = connect((await newMember('--setParameter', 'internalDocumentSourceGroupMaxMemoryBytes=2000')).host, {});
 const cluster = await launchCluster({ shards: 2, setParameter: HEADS }), router = connect(`127.0.0.1:${cluster.port}`, {});
 after(() => cluster.stop());
 await router('admin', { balancerStop: 1 });
@@ -115,25 +116,25 @@ test('a script converts only the fields that it uses', async () => {
   assert.deepEqual(await call(body, Object.fromEntries(times(100, i => [`f${i}`, { id: Long.fromNumber(i) }]))), [1, 100]);
 });
 
-const spilling = connect((await newMember('--setParameter', 'internalDocumentSourceGroupMaxMemoryBytes=2000')).host, {});
 /** A $group sends its calls together only if the $function is an accumulator's whole input. */
 const oneByOne = expression => ({ $let: { vars: {}, in: expression } });
 const group = (run, documents, spec) => run('db', { aggregate: 1, pipeline: [{ $documents: { $literal: documents } }, { $group: spec }], cursor: { batchSize: 1000 } })
-  .then(reply => batch(reply).map(show).sort(), error => error.code);
+  .then(reply => batch(reply).map(show).sort(), error => error.code || Promise.reject(error));
 
 /** `n` counts the calls of a command, and `kept` outlives them. */
 const RESULTS = [
-  'd.a', 'n', 'd', '[n, Object.keys(d)]', '(d.a = n, delete d.b, d)', '(kept.n = n, kept)', 'undefined', 'n % 3 ? { value: d.b } : null', '"x".repeat(n % 7 * 3000)',
+  'd.a', 'n', 'n / (n % 3)', 'd', '[n, Object.keys(d)]', '(d.a = n, delete d.b, d)', '(kept.n = n, kept)', 'undefined', 'n % 3 ? { value: d.b } : null', '"x".repeat(n % 7 * 3000)',
   '(n % 20 || sleep(12), n)', 'n === 70 ? missing : n', 'n === 9 ? Symbol() : NumberLong(n)', '(Date.now = null, new Date(n))',
 ];
 
-generatedTest('a $group has the same results with calls that are sent together', { seed: seed(), rounds: 80, quickRounds: 30 }, async r => {
+generatedTest('a $group has the same results with calls that are sent together', { seed: seed(), rounds: 200, quickRounds: 60, mustReach: ['results', 'error'] }, async r => {
   const script = result => ({ $function: { body: `function (d) { n = (globalThis.n || 0) + 1; kept = globalThis.kept || {}; return ${result} }`, args: r.pick([['$$ROOT'], ['$$ROOT'], ['$$ROOT', '$b'], '$list']), lang: 'js' } });
-  const documents = times(r.pick([0, 1, 5, 150]), i => drawDocument(r, i)), input = script(r.pick(RESULTS)), run = r.pick([member, spilling]);
+  const documents = times(r.pick([0, 1, 5, 150, 150]), i => drawDocument(r, i)), input = script(r.pick(RESULTS)), run = r.pick([member, spilling]);
   const accumulator = r.pick([...['$push', '$push', '$sum', '$last', '$max', '$mergeObjects'].map(name => v => ({ [name]: v })), v => ({ $firstN: { n: 3, input: v } }), v => ({ $top: { sortBy: { _id: -1 }, output: v } })]);
   const others = { _id: r.pick([null, '$k', '$_id']), count: { $sum: 1 }, ...r.chance(0.2) && { second: { $push: oneByOne(script('n')) } } };
   r.note({ others, v: accumulator(input) });
   const [together, expected] = [await group(run, documents, { ...others, v: accumulator(input) }), await group(run, documents, { ...others, v: accumulator(oneByOne(input)) })];
+  if (documents.length > 100) r.reach(typeof expected === 'number' ? 'error' : 'results');
   // A batch fails with a script's error before the accumulator has seen the earlier results.
   if (typeof expected === 'number' && '$mergeObjects' in accumulator(input)) assert.equal(typeof together, 'number');
   else assert.deepEqual(together, expected);

@@ -356,7 +356,8 @@ static bool run_batch(struct group_stage *g, struct error *err) {
     for (bson_iter_t it = value_elements(&results); b->answered < waiting.n && bson_iter_next(&it);) {
       struct accumulator *a = b->accumulators[done + b->answered++];
       size_t before = a->bytes;
-      if (!doc_value(ITER_DOC(&it), "value", &v) || value_is_nullish(&v)) v = value_null();
+      v = *bson_iter_value(&it);
+      if (!value_is_number(&v) && (!doc_value(ITER_DOC(&it), "value", &v) || value_is_nullish(&v))) v = value_null();
       if (!a->type->add(a, &v, err)) return false;
       g->bytes += a->bytes - before;
     }

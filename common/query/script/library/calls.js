@@ -69,7 +69,9 @@
     function each(f, _subject, calls) {
       var results = [], bytes = 0, end = now() + EACH_MS;
       for (var i = 0; i < calls.length && (i === 0 || (bytes < EACH_BYTES && now() < end)); i++) {
-        results[i] = internal.copy({ value: f.apply({}, calls[i]) }); // a later call may change the value
+        var value = results[i] = f.apply({}, calls[i]);
+        if (typeof value === 'number') continue;
+        results[i] = internal.copy({ value: value }); // a later call may change the value
         bytes += internal.size(results[i]);
       }
       return results;
