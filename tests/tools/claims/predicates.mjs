@@ -233,7 +233,12 @@ export const EVENTS = {
   },
   absent(truth, { at, earliest, values }) {
     const { name, state } = values, kind = { ended: 'exited', 'cut off': 'isolated' }[state] ?? state, [before, after] = CAUSE_MS[kind] ?? [0, 0];
-    if (state === 'started') return EVENTS.restarted(truth, { at, earliest, values });
+    // This claim has the time of the member's first record, which follows the start of its process.
+    if (state === 'started') {
+      EVENTS.restarted(truth, { at, values });
+      if (truth.isComplete) recordsAt(truth, { at, values }, { kind: 'started' }, earliest);
+      return;
+    }
     assert.ok(truth.instants(at - before - precisionOf(truth), at + after + precisionOf(truth)).some(now => CONDITIONS[kind](now, { name }) !== false), `it was not ${state} then`);
     if (!truth.isComplete) return;
     const writable = truth.find({ kind: 'writable', term: values.term }).find(r => truth.daemon(r.name).set === values.set);
