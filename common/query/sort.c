@@ -336,13 +336,3 @@ void sort_key_append_values(const struct sort *s, const bson_t *array, struct bu
     key_append_by(s->collation, to, bson_iter_value(&it), s->fields[i].descending);
   }
 }
-
-int sort_key_values_compare(const struct sort *s, const bson_t *a, const bson_t *b) {
-  bson_iter_t x, y;
-  if (!bson_iter_init(&x, a) || !bson_iter_init(&y, b)) return 0;
-  for (size_t i = 0; i < s->n && bson_iter_next(&x) && bson_iter_next(&y); i++) {
-    int order = value_compare_by(s->collation, bson_iter_value(&x), bson_iter_value(&y));
-    if (order) return s->fields[i].descending ? -order : order;
-  }
-  return 0;
-}

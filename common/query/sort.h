@@ -40,8 +40,6 @@ void sort_element_key_append(const struct sort *s, const bson_value_t *element, 
 void sort_key_values(const struct sort *s, const bson_t *doc, bson_t *array);
 // ... and from such values again as bytes.
 void sort_key_append_values(const struct sort *s, const bson_t *array, struct buf *to);
-// Compares two `$sortKey` arrays.
-int sort_key_values_compare(const struct sort *s, const bson_t *a, const bson_t *b);
 
 // A bounded or unbounded sorter. What goes beyond its memory is an error (spill_begin()), unless it is given a disk.
 struct sorter;

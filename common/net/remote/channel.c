@@ -81,7 +81,6 @@ static void on_closed(uv_handle_t *handle) {
 }
 
 void channel_close(struct channel *c) {
-  c->on_data = NULL;
   c->on_fail = NULL;
   end_silence(c);
   if (c->control) cut_set_exempt(c->loop, &c->tcp, false);
@@ -120,7 +119,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
     *to = uv_buf_init(NULL, 0);                         // on_read() gets UV_ENOBUFS, and the bytes stay in the socket
     return;
   }
-  uint8_t *place = c->tls || c->on_data || c->early.len ? NULL : frame_room(&c->frame, &room);
+  uint8_t *place = c->tls || c->ignores_input || c->early.len ? NULL : frame_room(&c->frame, &room);
   c->direct = place != NULL;
   *to = uv_buf_init((char *)(place ? place : c->scratch), place ? (unsigned)room : CHANNEL_READ_BYTES);
 }
@@ -128,10 +127,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
 static void take_bytes(struct channel *c, const uint8_t *data, size_t len) {
   struct error err;
   size_t used = 0;
-  if (c->on_data) {
-    c->on_data(c->ctx, data, len);
-    return;
-  }
+  if (c->ignores_input) return;
   if (!frame_whole(&c->frame) && !frame_feed(&c->frame, data, len, &used, &err)) {
     channel_fail(c, ERR_HostUnreachable, "the other side does not speak the MongoDB protocol");
     return;
@@ -202,14 +198,6 @@ bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, 
   }
   *message = frame_take(&c->frame);
   return true;
-}
-
-void channel_make_raw(struct channel *c, void (*on_data)(void *ctx, const uint8_t *data, size_t len)) {
-  c->on_data = on_data;
-  struct buf early = c->early;
-  c->early = (struct buf){0};
-  if (early.len) on_data(c->ctx, early.data, early.len);
-  buf_free(&early);
 }
 
 // --- output ---

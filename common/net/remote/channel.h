@@ -36,9 +36,8 @@ struct channel {
   bool sends_notices;        // the other side's handshake has promised them (trace_notices.h)
   struct traced_call *call;  // receives the notices of the running call; NULL if it has asked for none
 
-  // Raw bytes once on_data is set. A channel without a reader that waits reports its failure here as well (NULL: to
-  // nobody).
-  void (*on_data)(void *ctx, const uint8_t *data, size_t len);
+  bool ignores_input; // It is a stream, on which the other side sends nothing.
+  // A channel without a reader that waits reports its failure here, unless this is NULL.
   void (*on_fail)(void *ctx, struct channel *c);
   void *ctx;
 };
@@ -71,8 +70,5 @@ bool channel_send(struct channel *c, struct buf *bytes, bool *sent);
 size_t channel_backlog(const struct channel *c);
 // Waits for one whole message other than a notice. The message then belongs to the caller.
 bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message, struct error *err);
-
-// From now on what arrives goes to on_data, what has arrived already at once.
-void channel_make_raw(struct channel *c, void (*on_data)(void *ctx, const uint8_t *data, size_t len));
 
 #endif

@@ -55,13 +55,12 @@ size_t remotes_waiting(const struct remotes *r, const char *host); // calls that
 void remotes_set_gossip(struct remotes *r, void (*incoming)(void *ctx, const bson_t *reply),
                         void (*outgoing)(void *ctx, bson_t *body), void *ctx);
 
-// A long-lived raw stream after an upgrading command (raft's transport). on_open once, when the other side has accepted
+// A lasting one-way stream after an upgrading command (raft's transport). on_open once, when the other side has accepted
 // the command; on_close exactly once in every case (never connected, refused, ended by either side, stream_close()),
 // but not inside a call of these functions; *s is gone afterwards. Callbacks must not wait.
 struct stream;
 struct stream *remote_stream(struct remotes *r, const char *host, const char *db, const bson_t *hello,
-                             void (*on_open)(void *ctx), void (*on_data)(void *ctx, const uint8_t *data, size_t len),
-                             void (*on_close)(void *ctx), void *ctx);
+                             void (*on_open)(void *ctx), void (*on_close)(void *ctx), void *ctx);
 // Copied; dropped as a whole when more than 64 MiB would wait. Before on_open it is kept and sent then.
 void stream_send(struct stream *s, const void *data, size_t len);
 size_t stream_backlog(const struct stream *s);

@@ -1,4 +1,4 @@
-// Raw streams to other daemons: connect, a command that the other side accepts, then bytes both ways.
+// Raw streams to other daemons: connect, a command that the other side accepts, then bytes in one direction.
 #include <stdlib.h>
 
 #include "common/base/log.h"
@@ -16,7 +16,6 @@ struct stream {
   const char *host, *db;
   const bson_t *hello, *reply;
   void (*on_open)(void *ctx);
-  void (*on_data)(void *ctx, const uint8_t *data, size_t len);
   void (*on_close)(void *ctx);
   void *ctx;
   struct operation *op;    // connects; NULL afterwards
@@ -51,11 +50,6 @@ static void schedule_end(struct stream *s) {
 
 static void on_failed(void *ctx, struct channel *c) {
   schedule_end(ctx);
-}
-
-static void on_bytes(void *ctx, const uint8_t *data, size_t len) {
-  struct stream *s = ctx;
-  if (!s->ending) s->on_data(s->ctx, data, len);
 }
 
 static bool connect_stream(struct operation *op, struct stream *s, struct error *err) {
@@ -93,13 +87,12 @@ static void open_stream(struct operation *op, void *arg) {
   bool sent;
   if (s->unsent.len) (void)channel_send(s->channel, &s->unsent, &sent);
   buf_free(&s->unsent);
-  channel_make_raw(s->channel, on_bytes);
+  s->channel->ignores_input = true;
   if (s->channel->fail_code) schedule_end(s);
 }
 
 struct stream *remote_stream(struct remotes *r, const char *host, const char *db, const bson_t *hello,
-                             void (*on_open)(void *ctx), void (*on_data)(void *ctx, const uint8_t *data, size_t len),
-                             void (*on_close)(void *ctx), void *ctx) {
+                             void (*on_open)(void *ctx), void (*on_close)(void *ctx), void *ctx) {
   struct stream *s = object_new(sizeof *s);
   s->remotes = r;
   s->arena = arena_new();
@@ -107,7 +100,6 @@ struct stream *remote_stream(struct remotes *r, const char *host, const char *db
   s->db = arena_strdup(s->arena, db);
   s->hello = doc_copy(s->arena, hello);
   s->on_open = on_open;
-  s->on_data = on_data;
   s->on_close = on_close;
   s->ctx = ctx;
   s->next = r->streams;

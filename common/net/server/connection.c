@@ -43,7 +43,6 @@
 enum {
   EARLY_BYTES = 256 * 1024,   // so much is read ahead of the request that runs
   OUTPUT_BYTES = 1024 * 1024, // the next request waits while more than this is unsent
-  RAW_OUTPUT_BYTES = 64 * 1024 * 1024,
   KEEPALIVE_SECONDS = 120,
   PROBE_BYTES = 4096, // a larger request is no ping or hello
 };
@@ -213,7 +212,6 @@ static void connection_free(struct connection *c) {
   free(c->rejection);
   buf_free(&c->early);
   buf_free(&c->request);
-  buf_free(&c->held);
   buf_free(&c->opening);
   tls_session_free(c->tls);
   if (c->login) c->free_login(c->login);
@@ -471,14 +469,6 @@ void connection_send_notice(struct connection *c, int32_t response_to, const bso
   send_bytes(c, &c->server->out);
 }
 
-void connection_send_raw(struct connection *c, const void *data, size_t len) {
-  if (unsent(c) + c->held.len + len > RAW_OUTPUT_BYTES) return;
-  buf_add(&c->held, data, len);
-  if (c->op) return; // the reply goes first
-  send_bytes(c, &c->held);
-  buf_free(&c->held);
-}
-
 // --- requests ---
 
 // `whole`: the message's bytes are all there and those of the next one come after it, so the connection can go on.
@@ -573,8 +563,6 @@ static void run_request(struct operation *op, void *arg) {
   buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
   forget_departure(c);
-  send_bytes(c, &c->held);
-  buf_free(&c->held);
   if (c->closed)
     connection_free(c);
   else

@@ -89,7 +89,6 @@ struct connection {
   void (*free_login)(struct login *login);
 
   bool upgraded;
-  struct buf held; // raw bytes that were sent while the request that upgrades still ran
   void (*on_data)(void *ctx, const uint8_t *data, size_t len);
   void (*on_close)(void *ctx);
   void *upgrade_ctx;

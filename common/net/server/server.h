@@ -58,11 +58,9 @@ bool connection_addresses(const struct connection *c, struct sockaddr_storage *c
 // Takes the socket over behind this request's reply: it becomes a raw byte stream (raft's transport). on_data gets what
 // arrives, also what was read already; on_close exactly once, when the connection has ended for whatever reason (also
 // connection_close(), but not inside that call), after which *c is gone. Both run in the loop and must not wait.
-// Nothing more is parsed.
+// Nothing more is parsed or sent.
 void connection_upgrade(struct connection *c, void (*on_data)(void *ctx, const uint8_t *data, size_t len),
                         void (*on_close)(void *ctx), void *ctx);
-// Of an upgraded one; copied; dropped when more than 64 MiB wait.
-void connection_send_raw(struct connection *c, const void *data, size_t len);
 void connection_close(struct connection *c); // an ordinary one: behind the running request's reply
 // Sends a further message on an ordinary connection (exhaust replies), not compressed. Returns its requestID.
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body);

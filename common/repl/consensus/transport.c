@@ -197,10 +197,6 @@ static void on_open(void *ctx) {
   set_mismatch(p, NULL);
 }
 
-static void on_answer(void *ctx, const uint8_t *data, size_t len) {
-  // Nothing comes back on this connection.
-}
-
 static void peer_free(struct peer *p) {
   free(p->mismatch);
   free(p->host);
@@ -233,7 +229,7 @@ static void open_stream(struct peer *p) {
   BSON_APPEND_INT64(&hello, "to", (int64_t)p->id);
   bson_oid_t own;
   if (config_set_id(r->config, &own)) BSON_APPEND_OID(&hello, "replicaSetId", &own);
-  p->out = remote_stream(r->remotes, p->host, "admin", &hello, on_open, on_answer, on_close, p);
+  p->out = remote_stream(r->remotes, p->host, "admin", &hello, on_open, on_close, p);
   bson_destroy(&hello);
 }
 

@@ -2,6 +2,7 @@
 #include "json.h"
 
 #include "common/bson/collation.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc_array.h"
 #include "common/query/sort.h"
 
@@ -51,6 +52,16 @@ static void errors(void **state) {
 }
 
 // memcmp of encoded keys, comparison of values and the sorter agree.
+// Compares two `$sortKey` arrays for the pattern {a: 1, b: -1}.
+static int compare_values(const bson_t *left, const bson_t *right) {
+  bson_iter_t x = doc_iter(left), y = doc_iter(right);
+  for (int direction = 1; bson_iter_next(&x) && bson_iter_next(&y); direction = -1) {
+    int order = value_compare(bson_iter_value(&x), bson_iter_value(&y));
+    if (order) return direction * order;
+  }
+  return 0;
+}
+
 static void orders_agree(void **state) {
   static const char *const docs[] = {
       "{'a': 1, 'b': 'x'}", "{'a': 1, 'b': 'y'}", "{'a': 1.0, 'b': 'x'}",    "{'a': null}",
@@ -68,7 +79,7 @@ static void orders_agree(void **state) {
       sort_key_values(s, json(a, docs[i]), vx);
       sort_key_values(s, json(a, docs[k]), vy);
       size_t n = x.len < y.len ? x.len : y.len;
-      int bytes = memcmp(x.data, y.data, n), values = sort_key_values_compare(s, vx, vy);
+      int bytes = memcmp(x.data, y.data, n), values = compare_values(vx, vy);
       if (!bytes) bytes = (x.len > y.len) - (x.len < y.len);
       assert_int_equal((bytes > 0) - (bytes < 0), (values > 0) - (values < 0));
     }

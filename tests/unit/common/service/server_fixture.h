@@ -105,7 +105,6 @@ static void raw_close(void *ctx) {
 
 static bool run_upgrade(struct request *r, bson_t *reply, struct error *err) {
   connection_upgrade(r->conn, raw_data, raw_close, r->daemon);
-  connection_send_raw(r->conn, "early", 5);
   return true;
 }
 

@@ -248,15 +248,10 @@ static void test_too_many_connections(void **state) {
 struct streaming {
   struct stream *stream;
   bool open, closed;
-  struct buf got;
 };
 
 static void stream_open(void *ctx) {
   ((struct streaming *)ctx)->open = true;
-}
-
-static void stream_data(void *ctx, const uint8_t *data, size_t len) {
-  buf_add(&((struct streaming *)ctx)->got, data, len);
 }
 
 static void stream_end(void *ctx) {
@@ -265,7 +260,7 @@ static void stream_end(void *ctx) {
 
 static struct stream *open_stream(struct fixture *f, const char *command, struct streaming *s) {
   bson_t *hello = BCON_NEW(command, BCON_INT32(1));
-  s->stream = remote_stream(f->remotes, f->host, "admin", hello, stream_open, stream_data, stream_end, s);
+  s->stream = remote_stream(f->remotes, f->host, "admin", hello, stream_open, stream_end, s);
   bson_destroy(hello);
   return s->stream;
 }
@@ -280,7 +275,6 @@ static void streams(struct operation *op, void *arg) {
   EXPECT(!quick.closed); // never inside the call
   EVENTUALLY(op, f.raw_bytes >= 19);
   EXPECT(s.open && f.raw_bytes == 19);
-  EXPECT(!strcmp(buf_str(&s.got), "early"));
   EXPECT(refused.closed && !refused.open && quick.closed && !quick.open);
   struct buf much = {0};
   buf_add(&much, arena_zalloc(op->arena, 3000000), 3000000);
@@ -291,14 +285,12 @@ static void streams(struct operation *op, void *arg) {
   stream_close(s.stream);
   EVENTUALLY(op, f.raw_closed);
   EXPECT(s.closed);
-  buf_free(&s.got);
   struct streaming last = {0};
   (void)open_stream(&f, "upgrade", &last);
   EVENTUALLY(op, last.open);
   teardown(&f, op);
   a_moment(op, 1);
   EXPECT(last.closed);
-  buf_free(&last.got);
 }
 
 static void test_streams(void **state) {
