@@ -276,6 +276,7 @@ static int run(struct process *p) {
   const char *zones = options_string(o, "timeZoneInfo", NULL);
   if (zones) (void)setenv("TZDIR", zones, 1); // where common/query/zones.c and the C library look
   (void)mallopt(M_ARENA_MAX, 2);              // the pool's threads allocate little: they need no heaps of their own
+  (void)mallopt(M_MXFAST, 0);                 // merging the fast bins after a large sort would be one long step
   memory_adapt_allocator();
   if (options_has(o, "noscripting") || strcasecmp(options_string(o, "javascriptEnabled", "true"), "true") != 0)
     (void)setenv(SCRIPT_SWITCH, "1", 1);
