@@ -157,7 +157,9 @@ static enum claim_state judge(struct arena *a, const struct evidence *e, const s
     if (c->kind == CLAIM_PRIMARY && !strcmp(d->state, "primary")) return c->state;
     return ended_if(serves(d) && d->run == c->run && (!strcmp(d->state, "secondary") || !strcmp(d->state, "primary")));
   case ENDS_WITH_CATCH_UP: return ended_if(serves(d) && d->lag_seconds <= doc_i64(d->faults, "secondaryDelaySecs", 0));
-  case ENDS_WITH_REPAIR: return ended_if(d->row || daemon_reports(d) || daemon_reports(c->peer));
+  case ENDS_WITH_REPAIR: // The peer's last reply can precede the cut.
+    return ended_if(d->row || daemon_reports(d) ||
+                    (daemon_reports(c->peer) && BSON_MAX(c->peer->sent_ms, c->peer->faults_ms) > c->when.latest_ms));
   case ENDS_WITH_LINK: return judge_link(e, c);
   default: return judge_set(a, e, c, changes);
   }

@@ -334,11 +334,14 @@ static struct claim *add_elected(struct search *s, const struct daemon_state *d,
 }
 
 // Returns the time of the first sign that the set had lost its former primary, or 0 if no record shows a former primary.
+// The winner's log has an entry of the last primary that was writable, so the records of an earlier one do not count.
 static double find_first_notice(const struct search *s, const struct election_records *x) {
   double led_ms = 0, notice_ms = INFINITY;
   for (size_t i = 0; i < s->claims.n; i++) {
     const struct claim *c = s->claims.items[i];
-    if ((c->kind == CLAIM_FOLLOWING || c->kind == CLAIM_COMMITTED) && doc_i64(c->values, "term", 0) < x->term)
+    int64_t term = doc_i64(c->values, "term", 0);
+    if ((c->kind == CLAIM_FOLLOWING || c->kind == CLAIM_COMMITTED) && term < x->term &&
+        term >= doc_i64(x->won->fields, "lastTerm", 0))
       led_ms = fmax(led_ms, c->record_ms);
   }
   for (size_t i = 0; i < s->claims.n; i++) {

@@ -24,7 +24,9 @@ function refuteCondition(truth, { kind, state, at, earliest, values }, beganAt =
     return truth.instants(earliest ? earliest + RESUMPTION_MS : Math.max(from, beganAt), at + SAMPLE_MS).some(now => hasRole(now, values)) ? undefined : 'the daemon had another role';
   }
   if (truth.instants(from - before - precisionOf(truth), at + after + precisionOf(truth)).every(now => holds(now) === false)) return 'it did not hold at that time';
-  if (earliest && truth.instants((earliest === at ? at : sampledSince(truth, earliest)) - precisionOf(truth), earliest + precisionOf(truth)).every(now => holds(now) === true))
+  // A probe that was sent during a pause can get its reply in a short break of the silence.
+  const replied = Math.min(at, earliest + SAMPLE_MS);
+  if (earliest && truth.instants((earliest === at ? at : sampledSince(truth, earliest)) - precisionOf(truth), replied + precisionOf(truth)).every(now => holds(now) === true))
     return 'it began earlier';
 }
 
