@@ -8,7 +8,9 @@
 // CASE selects cases of the service with a regular expression.
 // RESTART_ENGINE is a command that restarts the Docker engine, such as `sudo systemctl restart docker`. It enables two more cases
 // of the service, so run each of its parts alone then.
+import path from 'node:path';
 import { root } from '../../support/environment.mjs';
+import { work } from '../../support/program.mjs';
 import { runSideBySide } from '../../support/side-by-side.mjs';
 import { checkExamples, checkGameDays } from './compose/examples.mjs';
 import { checkExperiments } from './compose/experiments.mjs';
@@ -47,8 +49,9 @@ if (!process.env.PREBUILT) await buildImages();
 
 if (parts.length > 1) {
   // Chromium abandons its downloads when another part's container changes the machine's network.
+  // A nested temporary directory would be too long for its socket.
   for (const group of [parts.filter(part => part !== 'view'), parts.filter(part => part === 'view')])
-    await runSideBySide(import.meta.filename, group, { PREBUILT: '1', COMMIT: commit });
+    await runSideBySide(import.meta.filename, group, { PREBUILT: '1', COMMIT: commit, TMPDIR: path.dirname(path.dirname(work)) });
 } else if (parts[0] !== 'images') {
   try {
     await (CHECKS[parts[0]]?.() ?? followPage(parts[0]));

@@ -21,7 +21,9 @@ function readCommands(page) {
 /** Types a command, and returns its output without the echo. @param {Terminal} terminal @param {string[]} lines @param {RegExp} prompt */
 async function type(terminal, lines, prompt) {
   let output = '';
-  for (const line of lines) output = await terminal.enter(line, prompt);
+  for (const [i, line] of lines.entries()) output = await terminal.enter(line, i && i === lines.length - 1 ? /shop> +$/ : prompt);
+  // mongosh can draw all lines of a command again after each key.
+  if (lines.length > 1) output = output.slice(output.lastIndexOf('\n| ') + 1);
   // An interactive mongosh adds the name of an error's code.
   return output.replace(/^.*\n/, '').replace(/^Using the cluster .*\n/m, '').replace(/(?<=MongoServerError)\[\w+\]/, '').trimEnd();
 }
