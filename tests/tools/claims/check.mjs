@@ -85,7 +85,8 @@ const REPORTS = {
 /** Returns what the claims fail to say about a single fault in a healthy cluster: the fault, and each winner with its duration. */
 export function omissions(truth, claims, { fault, name, from, to, hasLauncher }) {
   const reported = claims.filter(claim => claim.state === 'holds' && claim.reportedAt >= from), kinds = REPORTS[fault]?.at(hasLauncher ? -1 : 0);
-  const names = ({ values }) => [values.name, ...values.names ?? [], ...values.peers ?? []].includes(name);
+  // A router that has a launcher is never blind. It reports its own silent network as the silence of all other daemons.
+  const names = ({ values, text }) => [values.name, ...values.names ?? [], ...values.peers ?? []].includes(name) || text?.includes(`respond to ${name}.`);
   const lacksFault = kinds && !reported.some(claim => kinds.includes(claim.kind) && names(claim) && claim.reportedAt <= to);
   const unclaimed = truth.find({ kind: 'writable' }).filter(won => won.at > from && won.at < to &&
     !reported.some(({ kind, values }) => kind === 'elected' && values.name === won.name && values.term === won.term && values.afterMs >= 0));
