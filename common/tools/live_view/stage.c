@@ -128,7 +128,7 @@ bool stage_is_recovering(const struct stage *s, const char *set) {
   for (size_t i = 0; i < p->n && stage_knows_members(s); i++) {
     const struct daemon_state *d = p->daemons[i];
     if (d->removed || d->is_router || (set && strcmp(d->set, set) != 0)) continue;
-    if (returns_soon(a, p, d)) return true;
+    if (d->outdated || returns_soon(a, p, d)) return true;
     if (evidence_starts_set(p, i) && health_judge(evidence_roster(a, p, d->set), d->set).condition == SET_ELECTING)
       return true;
   }

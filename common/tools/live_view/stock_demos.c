@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include <string.h>
+
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/net/remote/application.h"
@@ -125,12 +127,18 @@ static bool await_stock(struct operation *op, const struct trial *t, const char 
 
 // --- lagging secondaries ---
 
+// The roster is as old as the demonstration, and a member may have returned since.
+static bool is_secondary(const struct roster_daemon *member) {
+  const struct daemon_state *d = member->source;
+  return !strcmp(d->state, "secondary");
+}
+
 // A secondary keeps a lag that the user has set.
 static bool lag_secondaries(struct operation *op, const struct trial *t, struct error *err) {
   bson_t *options = doc_of_int32(op->arena, "duration", LAG_MS);
   for (size_t i = 0; i < t->others.n; i++) {
     const struct daemon_state *d = t->others.items[i]->source;
-    if (!daemon_is(t->others.items[i], "secondary") || doc_has(d->faults, "lagMs")) continue;
+    if (!is_secondary(t->others.items[i]) || doc_has(d->faults, "lagMs")) continue;
     if (!stage_inject(op, t->stage, "lag", d, options, LAG_FOR_MS, err)) return false;
   }
   return true;
@@ -144,7 +152,7 @@ static bool play_lag(struct operation *op, const struct trial *t, struct error *
   show_read(op, t, "local", t->primary, "local");
   show_read(op, t, "majority", t->primary, "majority");
   for (size_t i = 0; i < t->others.n; i++) {
-    if (!daemon_is(t->others.items[i], "secondary")) continue;
+    if (!is_secondary(t->others.items[i])) continue;
     show_read(op, t, "survey", t->others.items[i]->source, "local");
     show_read(op, t, "survey", t->others.items[i]->source, "majority");
   }
