@@ -48,6 +48,9 @@ static void publish_observer(struct cluster_members *l, struct view *v) {
   for (const struct member_watch *m = l->list.first; m; m = m->next) {
     any_reply |= m->wanted && m->replies;
     if (m->wanted && !m->replies) oldest_failure_ms = BSON_MIN(oldest_failure_ms, m->probed_ms);
+    // A reply is published only after the member's records, and the readers would blame the member until then.
+    const struct daemon_state *published = map_gets(s->observer.evidence->by_id, m->host);
+    if (m->wanted && m->replies && published && is_probe_failure(published->probed)) oldest_failure_ms = 0;
   }
   if (!any_reply && !oldest_failure_ms) return; // a first probe is still running
   if (!any_reply)
