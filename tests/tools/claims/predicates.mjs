@@ -62,7 +62,9 @@ const OUTAGES = {
   mismatched: (now, set) => both(lacksPrimary(now, set), now.members(set).some(d => d.process !== 'down' && !d.config)),
   stalled: (now, set) => primaries(now, set).some(d => d.stalled && isPresent(d)),
   locked: (now, set) => primaries(now, set).some(d => d.fsyncLocked && isPresent(d)),
-  'disk full': (now, set) => now.members(set).some(d => d.lowDiskSpace),
+  // A handover ends this outage, although the former primary still lacks space.
+  'disk full': (now, set) => now.members(set).some(d => d.lowDiskSpace)
+    && (primaries(now, set).some(d => d.lowDiskSpace || !hasMajority(now, d, voter => !voter.lowDiskSpace)) || undefined),
   'no write majority': (now, set) => primaries(now, set).some(d => now.voters(d).some(isArbiter) && !hasMajority(now, d, voter => !isArbiter(voter) && voter.state !== 'STARTUP2' && voter.state !== 'RECOVERING')),
   // This condition ends an outage.
   writable: (now, set) => !primaries(now, set).some(d => hasMajority(now, d) && !d.stalled && !d.fsyncLocked),
