@@ -165,11 +165,8 @@ static bool forget_if_in_database(void *ctx, const void *key, size_t len, void *
 }
 
 static void forget_namespaces(struct metadata *m, const char *db, bool untracked_only) {
-  size_t n = strlen(db);
-  char *text = object_new(n + 2);
-  memcpy(text, db, n);
-  memcpy(text + n, ".", 2);
-  struct prefix p = {.m = m, .text = text, .len = n + 1, .untracked_only = untracked_only};
+  char *text = string_new("%s.", db);
+  struct prefix p = {.m = m, .text = text, .len = strlen(text), .untracked_only = untracked_only};
   map_each(m->namespaces, forget_if_in_database, &p);
   free(text);
 }

@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/atomic.h"
+#include "common/repl/writes/confirm.h"
 #include "common/sharding/chunk_moves.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
@@ -318,8 +319,11 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   *out = (struct access){.ns = ns, .inside = out->inside};
   struct check check = {.sh = sh, .request = r, .write = write, .access = out};
   if (!check_request(op, &check, err)) return false;
-  bool ok = true;
-  if (!write && (r->read_level == LEVEL_SNAPSHOT || r->transaction))
+  // A deposed primary can load a table with a range that has migrated to its successor. Writes and commits fail there.
+  const struct ns_metadata *n = check.metadata;
+  bool is_unproved = !write && !r->transaction && out->owner_map && n->version.major > 1 && n->confirmed != n->routing;
+  bool ok = !is_unproved || !repl_in_office(sh->node.repl) || repl_confirm(op, sh->node.repl, err);
+  if (ok && !write && (r->read_level == LEVEL_SNAPSHOT || r->transaction))
     ok = use_past_owners(r, out, err);
   else if (write && out->versioned && test_commands_enabled())
     ok = fail_point_pause(op, FAIL_hangAfterVersionCheckOfWrite, err);
