@@ -1,6 +1,7 @@
 // A shard: its real metadata, version check, critical section, commit and recovery, without documents.
 #include <string.h>
 
+#include "common/repl/writes/confirm.h"
 #include "common/bson/doc.h"
 #include "shardd/ddl/move_primary.h"
 #include "shardd/metadata/cache_writer.h"
@@ -32,6 +33,10 @@ bool repl_in_office(const struct repl *r) {
 }
 
 bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
+  return op_check(op, err);
+}
+
+bool repl_confirm(struct operation *op, struct repl *r, struct error *err) {
   return op_check(op, err);
 }
 

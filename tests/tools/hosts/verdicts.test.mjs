@@ -246,6 +246,7 @@ test('with rollbacks, watch invents no index build, freeze or step-down', { skip
   await w.event('outage', { text: text => text.includes('too few members') });
   await set.fail('cut a app');
   await w.event('writes', { text: text => text.includes('a does not respond') });
+  await w.event('waiting', { kind: 'frozen' }); // A shorter wait gets no line, and neither does its end.
   set.repair();
   await until(() => w.events('waiting').findLast(e => e.kind === 'frozen')?.names.length === 0);
   await checkHealthy(set, w);
