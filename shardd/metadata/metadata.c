@@ -12,7 +12,6 @@
 #include "common/net/remote/failover_time.h"
 #include "shardd/background.h"
 #include "shardd/metadata/metadata_secondary.h"
-#include "shardd/ranges/range_ownership.h"
 
 enum {
   IDLE_NAMESPACES = 20000, // entries without users or sections kept before the idle ones are dropped
@@ -542,6 +541,25 @@ bool metadata_wait_database(struct operation *op, struct metadata *m, const char
 }
 
 // --- users ---
+
+struct owner_search {
+  const char *shard;
+  struct key max; // exclusive
+  bool found;
+};
+
+static bool is_owner(void *ctx, const struct chunk *c) {
+  struct owner_search *s = ctx;
+  if (key_compare(c->min, s->max) >= 0) return false; // chunk_map_each() takes its upper bound as inclusive
+  s->found = !strcmp(c->shard, s->shard);
+  return !s->found;
+}
+
+bool range_has_owner(const struct chunk_map *chunks, const char *shard, struct shard_point min, struct key max) {
+  struct owner_search s = {.shard = shard, .max = max};
+  chunk_map_each(chunks, min, (struct shard_point){max}, is_owner, &s);
+  return s.found;
+}
 
 bool metadata_user_owns_part(const struct access *u, struct key min, struct key max) {
   if (!u->owner_map) return true; // the collection was not tracked then: this shard had all of it

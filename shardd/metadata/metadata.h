@@ -133,6 +133,8 @@ bool metadata_load_database(struct operation *op, struct metadata *m, const char
 
 // Returns true if this shard owns a part of [min, max) in the table against which `u` was checked.
 bool metadata_user_owns_part(const struct access *u, struct key min, struct key max);
+// Returns true if the shard has a chunk that overlaps [min, max).
+bool range_has_owner(const struct chunk_map *chunks, const char *shard, struct shard_point min, struct key max);
 // Returns true if a reader or writer still uses a table in which this shard owns a part of [min, max).
 bool metadata_has_older_users(struct metadata *m, const char *ns, struct key min, struct key max);
 // Makes those readers and writers fail with QueryPlanKilled at their next step. A secondary calls it when it receives a

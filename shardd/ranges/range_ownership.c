@@ -15,25 +15,6 @@ static bool owns_untracked(struct operation *op, struct shard *sh, const char *n
   return true;
 }
 
-struct owner_search {
-  const char *shard;
-  struct key max; // exclusive
-  bool found;
-};
-
-static bool is_owner(void *ctx, const struct chunk *c) {
-  struct owner_search *s = ctx;
-  if (key_compare(c->min, s->max) >= 0) return false; // chunk_map_each() takes its upper bound as inclusive
-  s->found = !strcmp(c->shard, s->shard);
-  return !s->found;
-}
-
-bool range_has_owner(const struct chunk_map *chunks, const char *shard, struct shard_point min, struct key max) {
-  struct owner_search s = {.shard = shard, .max = max};
-  chunk_map_each(chunks, min, (struct shard_point){max}, is_owner, &s);
-  return s.found;
-}
-
 static bool owns_part(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, const char *ns,
                       bool *owned, struct error *err) {
   struct routing *r;

@@ -9,7 +9,5 @@
 // range_deleter.h hold; documents are worth the question. err: the config server did not answer.
 bool range_is_owned(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, bool *owned,
                     struct error *err);
-// Returns true if the shard has a chunk that overlaps [min, max).
-bool range_has_owner(const struct chunk_map *chunks, const char *shard, struct shard_point min, struct key max);
 
 #endif

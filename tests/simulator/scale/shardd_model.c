@@ -1,8 +1,8 @@
 // A shard: its real metadata, version check, critical section, commit and recovery, without documents.
 #include <string.h>
 
-#include "common/repl/writes/confirm.h"
 #include "common/bson/doc.h"
+#include "common/repl/writes/confirm.h"
 #include "shardd/ddl/move_primary.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/critical_section.h"
