@@ -105,11 +105,8 @@ void rw_defaults_append(const struct node *n, const bson_t *doc, bson_t *reply) 
   bool read = doc_doc(doc, "defaultReadConcern", &part);
   if (read)
     BSON_APPEND_DOCUMENT(reply, "defaultReadConcern", &part);
-  else {
-    BSON_APPEND_DOCUMENT_BEGIN(reply, "defaultReadConcern", &part);
-    BSON_APPEND_UTF8(&part, "level", "local");
-    bson_append_document_end(reply, &part);
-  }
+  else
+    BCON_APPEND(reply, "defaultReadConcern", "{", "level", "local", "}");
   bool write = doc_doc(doc, "defaultWriteConcern", &part);
   if (write)
     BSON_APPEND_DOCUMENT(reply, "defaultWriteConcern", &part);

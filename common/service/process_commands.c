@@ -111,7 +111,7 @@ static void append_version_array(bson_t *reply) {
 }
 
 static bool build_info_run(struct request *r, bson_t *reply, struct error *err) {
-  bson_t child, *modules = arena_bson(r->op->arena);
+  bson_t *modules = arena_bson(r->op->arena);
   BSON_APPEND_UTF8(reply, "version", shardlet_version);
   BSON_APPEND_UTF8(reply, "gitVersion", shardlet_own_version);
   BSON_APPEND_ARRAY(reply, "modules", modules);
@@ -122,13 +122,8 @@ static bool build_info_run(struct request *r, bson_t *reply, struct error *err) 
   BSON_APPEND_INT32(reply, "bits", 64);
   BSON_APPEND_BOOL(reply, "debug", false);
   BSON_APPEND_INT32(reply, "maxBsonObjectSize", DOC_MAX_BYTES);
-  BSON_APPEND_ARRAY_BEGIN(reply, "storageEngines", &child);
-  BSON_APPEND_UTF8(&child, "0", "sqlite");
-  bson_append_array_end(reply, &child);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "shardlet", &child);
-  BSON_APPEND_UTF8(&child, "name", "shardlet");
-  BSON_APPEND_UTF8(&child, "version", shardlet_own_version);
-  bson_append_document_end(reply, &child);
+  BCON_APPEND(reply, "storageEngines", "[", "sqlite", "]");
+  BCON_APPEND(reply, "shardlet", "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "}");
   return true;
 }
 
@@ -167,11 +162,9 @@ static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
   (void)uname(&u);
   append_system(&u, reply);
   bson_t child;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "os", &child);
-  BSON_APPEND_UTF8(&child, "type", u.sysname);
-  BSON_APPEND_UTF8(&child, "name", system_fact(a, "/etc/os-release", "NAME="));
-  BSON_APPEND_UTF8(&child, "version", system_fact(a, "/etc/os-release", "VERSION_ID="));
-  bson_append_document_end(reply, &child);
+  BCON_APPEND(reply, "os", "{", "type", BCON_UTF8(u.sysname), "name",
+              BCON_UTF8(system_fact(a, "/etc/os-release", "NAME=")), "version",
+              BCON_UTF8(system_fact(a, "/etc/os-release", "VERSION_ID=")), "}");
   BSON_APPEND_DOCUMENT_BEGIN(reply, "extra", &child);
   BSON_APPEND_UTF8(&child, "versionString", arena_printf(a, "%s version %s %s", u.sysname, u.release, u.version));
   BSON_APPEND_UTF8(&child, "kernelVersion", u.release);

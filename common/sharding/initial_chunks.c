@@ -214,13 +214,10 @@ bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, str
 }
 
 const bson_t *initial_chunks_array(struct arena *a, const struct initial_chunk *chunks, size_t n) {
-  bson_t *array = arena_bson(a), chunk;
+  bson_t *array = arena_bson(a);
   for (size_t i = 0; i < n; i++) {
-    BSON_APPEND_DOCUMENT_BEGIN(array, arena_printf(a, "%zu", i), &chunk);
-    BSON_APPEND_DOCUMENT(&chunk, "min", chunks[i].min);
-    BSON_APPEND_DOCUMENT(&chunk, "max", chunks[i].max);
-    BSON_APPEND_UTF8(&chunk, "shard", chunks[i].shard);
-    bson_append_document_end(array, &chunk);
+    BCON_APPEND(array, arena_printf(a, "%zu", i), "{", "min", BCON_DOCUMENT(chunks[i].min), "max",
+                BCON_DOCUMENT(chunks[i].max), "shard", BCON_UTF8(chunks[i].shard), "}");
   }
   return array;
 }

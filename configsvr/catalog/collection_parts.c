@@ -124,12 +124,11 @@ bool delete_tags(struct commit *c, const char *ns, struct error *err) {
 }
 
 bool delete_tags_of_database(struct commit *c, const char *db, struct error *err) {
-  bson_t *filter = arena_bson(c->arena), range;
+  bson_t *filter = arena_bson(c->arena);
   const bson_t **docs;
-  BSON_APPEND_DOCUMENT_BEGIN(filter, "ns", &range);
-  BSON_APPEND_UTF8(&range, "$gte", arena_printf(c->arena, "%s.", db));
-  BSON_APPEND_UTF8(&range, "$lt", arena_printf(c->arena, "%s/", db)); // '/' is the character behind '.'
-  bson_append_document_end(filter, &range);
+  // '/' is the character behind '.'
+  BCON_APPEND(filter, "ns", "{", "$gte", BCON_UTF8(arena_printf(c->arena, "%s.", db)), "$lt",
+              BCON_UTF8(arena_printf(c->arena, "%s/", db)), "}");
   size_t n = local_find(&c->cs->node, c->arena, "config.tags", filter, NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) {
     bson_value_t id;

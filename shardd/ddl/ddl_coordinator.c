@@ -294,11 +294,10 @@ bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struc
 
 bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, const bson_t ***docs, size_t *n,
                     struct error *err) {
-  bson_t *filter = arena_bson(op->arena), range;
-  BSON_APPEND_DOCUMENT_BEGIN(filter, "_id", &range);
-  BSON_APPEND_UTF8(&range, "$gte", arena_printf(op->arena, "%s.", db));
-  BSON_APPEND_UTF8(&range, "$lt", arena_printf(op->arena, "%s/", db)); // '/' is the character behind '.'
-  bson_append_document_end(filter, &range);
+  bson_t *filter = arena_bson(op->arena);
+  // '/' is the character behind '.'
+  BCON_APPEND(filter, "_id", "{", "$gte", BCON_UTF8(arena_printf(op->arena, "%s.", db)), "$lt",
+              BCON_UTF8(arena_printf(op->arena, "%s/", db)), "}");
   return catalog_find(op, sh->config, "collections", filter, NULL, 0, docs, n, err);
 }
 

@@ -101,14 +101,11 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *ns, 
 }
 
 static void announce(struct operation *op, struct write *w, const char *ns, const bson_t *doc, const uint8_t uuid[16]) {
-  bson_t key, description, *about = arena_bson(op->arena);
+  bson_t key, *about = arena_bson(op->arena);
   if (!doc_doc(doc, "shardKey", &key)) return;
-  BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
-  BSON_APPEND_DOCUMENT(&description, "shardKey", &key);
-  BSON_APPEND_BOOL(&description, "unique", doc_bool(doc, "unique", false));
-  BSON_APPEND_BOOL(&description, "presplitHashedZones", doc_bool(doc, "presplitHashedZones", false));
-  BSON_APPEND_BOOL(&description, "capped", false);
-  bson_append_document_end(about, &description);
+  BCON_APPEND(about, "operationDescription", "{", "shardKey", BCON_DOCUMENT(&key), "unique",
+              BCON_BOOL(doc_bool(doc, "unique", false)), "presplitHashedZones",
+              BCON_BOOL(doc_bool(doc, "presplitHashedZones", false)), "capped", BCON_BOOL(false), "}");
   change_announce(write_changes(w), "shardCollection", uuid, ns, about);
 }
 

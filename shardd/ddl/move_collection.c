@@ -47,7 +47,7 @@ static const bson_t *id_key(struct arena *a, bson_type_t type) {
 
 static bool tell_config(struct operation *op, const struct move *m, const struct collection *c, struct error *err) {
   struct arena *a = op->arena;
-  bson_t *cmd = arena_bson(a), chunks, chunk, version, series;
+  bson_t *cmd = arena_bson(a), version, series;
   const bson_t *reply;
   struct chunk_version v;
   struct collection_stats stats;
@@ -60,13 +60,8 @@ static bool tell_config(struct operation *op, const struct move *m, const struct
   BSON_APPEND_BOOL(cmd, "unsplittable", true);
   if (c->collation_spec) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", c->collation_spec);
   if (doc_doc(c->options, "timeseries", &series)) BSON_APPEND_DOCUMENT(cmd, "timeseriesFields", &series);
-  BSON_APPEND_ARRAY_BEGIN(cmd, "chunks", &chunks);
-  BSON_APPEND_DOCUMENT_BEGIN(&chunks, "0", &chunk);
-  BSON_APPEND_DOCUMENT(&chunk, "min", id_key(a, BSON_TYPE_MINKEY));
-  BSON_APPEND_DOCUMENT(&chunk, "max", id_key(a, BSON_TYPE_MAXKEY));
-  BSON_APPEND_UTF8(&chunk, "shard", m->sh->name);
-  bson_append_document_end(&chunks, &chunk);
-  bson_append_array_end(cmd, &chunks);
+  BCON_APPEND(cmd, "chunks", "[", "{", "min", BCON_DOCUMENT(id_key(a, BSON_TYPE_MINKEY)), "max",
+              BCON_DOCUMENT(id_key(a, BSON_TYPE_MAXKEY)), "shard", BCON_UTF8(m->sh->name), "}", "]");
   if (m->r->has_database_version) BSON_APPEND_DOCUMENT(cmd, "dbVersion", &m->r->database_version);
   append_majority(cmd);
   create_log_start(op, m->sh, "createCollection.start", m->ns, id_key(a, BSON_TYPE_INT32));

@@ -92,12 +92,9 @@ static void report(const struct migration_recipient *x, struct arena *a, bson_t 
   BSON_APPEND_UTF8(reply, "state", state_names[x ? x->state : RECIPIENT_READY]);
   if (x && x->state == RECIPIENT_FAIL)
     BSON_APPEND_UTF8(reply, "errmsg", arena_printf(a, "migrate failed: %s", error_text(&x->error, a)));
-  bson_t *counts = DOC_BEGIN(reply, "counts");
-  BSON_APPEND_INT64(counts, "cloned", x ? x->cloned : 0);
-  BSON_APPEND_INT64(counts, "clonedBytes", x ? x->cloned_bytes : 0);
-  BSON_APPEND_INT64(counts, "catchup", x ? x->catchup : 0);
-  BSON_APPEND_INT64(counts, "steady", x ? x->steady : 0);
-  bson_append_document_end(reply, counts);
+  BCON_APPEND(reply, "counts", "{", "cloned", BCON_INT64(x ? x->cloned : 0), "clonedBytes",
+              BCON_INT64(x ? x->cloned_bytes : 0), "catchup", BCON_INT64(x ? x->catchup : 0), "steady",
+              BCON_INT64(x ? x->steady : 0), "}");
   if (x) BSON_APPEND_INT64(reply, "documents", x->adopted.documents); // of the range, once it is adopted
 }
 

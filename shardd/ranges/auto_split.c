@@ -124,7 +124,7 @@ static bool read_policy(struct operation *op, struct auto_split *s, struct error
 
 static bool order_split(struct operation *op, struct auto_split *s, const struct routing *r, const bson_t *min,
                         const bson_t *max, const bson_t *at, struct error *err) {
-  bson_t *cmd = arena_bson(op->arena), keys;
+  bson_t *cmd = arena_bson(op->arena);
   struct chunk_version v = chunk_map_version(r->chunks);
   BSON_APPEND_UTF8(cmd, "splitChunk", r->ns);
   BSON_APPEND_UTF8(cmd, "from", s->sh->name);
@@ -133,9 +133,7 @@ static bool order_split(struct operation *op, struct auto_split *s, const struct
   doc_append_ts(cmd, "timestamp", v.timestamp);
   BSON_APPEND_DOCUMENT(cmd, "min", min);
   BSON_APPEND_DOCUMENT(cmd, "max", max);
-  BSON_APPEND_ARRAY_BEGIN(cmd, "splitKeys", &keys);
-  BSON_APPEND_DOCUMENT(&keys, "0", at);
-  bson_append_array_end(cmd, &keys);
+  BCON_APPEND(cmd, "splitKeys", "[", BCON_DOCUMENT(at), "]");
   return dispatch_local(s->sh->node.dispatcher, op, "admin", cmd, arena_bson(op->arena), err);
 }
 

@@ -159,11 +159,7 @@ void buffers_note_reply(struct buffers *b, size_t bytes) {
 void buffers_status(const struct buffers *b, bson_t *network) {
   size_t large = 0;
   for (size_t i = 0; i < BUFFERS_CLASSES; i++) large += b->classes[i].bytes;
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(network, "buffers", &doc);
-  BSON_APPEND_INT64(&doc, "largeMessageBytes", (int64_t)large);
-  BSON_APPEND_INT64(&doc, "largeMessagesQueued", b->queued);
-  BSON_APPEND_INT64(&doc, "unsentBytes", (int64_t)b->unsent);
-  BSON_APPEND_INT64(&doc, "stalledClosed", b->stalled);
-  bson_append_document_end(network, &doc);
+  BCON_APPEND(network, "buffers", "{", "largeMessageBytes", BCON_INT64((int64_t)large), "largeMessagesQueued",
+              BCON_INT64(b->queued), "unsentBytes", BCON_INT64((int64_t)b->unsent), "stalledClosed",
+              BCON_INT64(b->stalled), "}");
 }

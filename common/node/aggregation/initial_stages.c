@@ -129,14 +129,12 @@ static bool index_stats(struct stage_request *s, struct error *err) {
   for (size_t i = 0; c && i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
     if (index_is_internal(c, x)) continue;
-    bson_t *doc = arena_bson(s->arena), accesses;
+    bson_t *doc = arena_bson(s->arena);
     BSON_APPEND_UTF8(doc, "name", x->name);
     BSON_APPEND_DOCUMENT(doc, "key", x->key);
     BSON_APPEND_UTF8(doc, "host", n->host_port);
-    BSON_APPEND_DOCUMENT_BEGIN(doc, "accesses", &accesses);
-    BSON_APPEND_INT64(&accesses, "ops", usage_index_ops(n, c->uuid, x->id));
-    BSON_APPEND_DATE_TIME(&accesses, "since", n->own->started_wall_ms);
-    bson_append_document_end(doc, &accesses);
+    BCON_APPEND(doc, "accesses", "{", "ops", BCON_INT64(usage_index_ops(n, c->uuid, x->id)), "since",
+                BCON_DATE_TIME(n->own->started_wall_ms), "}");
     BSON_APPEND_DOCUMENT(doc, "spec", x->spec);
     if (!x->ready) BSON_APPEND_BOOL(doc, "building", true);
     append_doc(s, doc);

@@ -69,13 +69,8 @@ static void append_repl(struct request *r, bson_t *reply) {
 
 // Flow control is never needed, because every write waits for a majority.
 static void append_flow_control(bson_t *reply) {
-  bson_t *doc = DOC_BEGIN(reply, "flowControl");
-  BSON_APPEND_BOOL(doc, "enabled", false);
-  BSON_APPEND_INT64(doc, "timeAcquiringMicros", 0);
-  BSON_APPEND_BOOL(doc, "isLagged", false);
-  BSON_APPEND_INT32(doc, "isLaggedCount", 0);
-  BSON_APPEND_INT64(doc, "isLaggedTimeMicros", 0);
-  bson_append_document_end(reply, doc);
+  BCON_APPEND(reply, "flowControl", "{", "enabled", BCON_BOOL(false), "timeAcquiringMicros", BCON_INT64(0), "isLagged",
+              BCON_BOOL(false), "isLaggedCount", BCON_INT32(0), "isLaggedTimeMicros", BCON_INT64(0), "}");
 }
 
 static bool take_first_time(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
@@ -107,13 +102,8 @@ static void append_stored_sections(struct request *r, bson_t *reply) {
 // Pages of the process, from the kernel.
 // Test suites skip their tests of transactions unless the name is "wiredTiger".
 static void append_storage_engine(bson_t *reply) {
-  bson_t *doc = DOC_BEGIN(reply, "storageEngine");
-  BSON_APPEND_UTF8(doc, "name", "wiredTiger");
-  BSON_APPEND_UTF8(doc, "storedIn", "sqlite");
-  BSON_APPEND_BOOL(doc, "supportsCommittedReads", true);
-  BSON_APPEND_BOOL(doc, "persistent", true);
-  BSON_APPEND_BOOL(doc, "readOnly", false);
-  bson_append_document_end(reply, doc);
+  BCON_APPEND(reply, "storageEngine", "{", "name", "wiredTiger", "storedIn", "sqlite", "supportsCommittedReads",
+              BCON_BOOL(true), "persistent", BCON_BOOL(true), "readOnly", BCON_BOOL(false), "}");
 }
 
 // Describes the store's page cache under the names that health checks read. An update changes its page in place, and a

@@ -120,12 +120,7 @@ static void add_delete(struct bson_array *deletes, const struct index *i, const 
     BSON_APPEND_DATE_TIME(&condition, "$lte", until);
     bson_append_document_end(q, &condition);
   }
-  if (i->partial_filter) {
-    bson_t both;
-    BSON_APPEND_ARRAY_BEGIN(q, "$and", &both);
-    BSON_APPEND_DOCUMENT(&both, "0", i->partial_filter);
-    bson_append_array_end(q, &both);
-  }
+  if (i->partial_filter) BCON_APPEND(q, "$and", "[", BCON_DOCUMENT(i->partial_filter), "]");
   bson_append_document_end(statement, q);
   BSON_APPEND_INT32(statement, "limit", 1);
   bson_array_end_doc(deletes, statement);

@@ -105,11 +105,9 @@ static void add_distinct(struct arena *a, struct bson_array *to, const bson_t *c
   add_document(to, "$match", command, "query");
   add_stage(to, "$replaceWith", &replacement);
   add_stage(to, "$unwind", &field);
-  bson_t *group = arena_bson(a), values;
+  bson_t *group = arena_bson(a);
   BSON_APPEND_NULL(group, "_id");
-  BSON_APPEND_DOCUMENT_BEGIN(group, "values", &values);
-  BSON_APPEND_UTF8(&values, "$addToSet", "$value");
-  bson_append_document_end(group, &values);
+  BCON_APPEND(group, "values", "{", "$addToSet", BCON_UTF8("$value"), "}");
   bson_value_t v = value_doc(group);
   add_stage(to, "$group", &v);
 }
@@ -192,9 +190,7 @@ bool view_command(struct arena *a, const bson_t *command, const struct resolved_
   if (v->collation) {
     BSON_APPEND_DOCUMENT(body, "collation", v->collation);
   } else {
-    bson_t *simple = DOC_BEGIN(body, "collation");
-    BSON_APPEND_UTF8(simple, "locale", "simple");
-    bson_append_document_end(body, simple);
+    BCON_APPEND(body, "collation", "{", "locale", "simple", "}");
   }
   add_common(body, command);
   *out = body;

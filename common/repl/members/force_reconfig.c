@@ -49,10 +49,7 @@ struct survivor {
 // --- who has what ---
 
 static void append_position(bson_t *to, const char *name, uint64_t index, uint64_t term) {
-  bson_t *sub = DOC_BEGIN(to, name);
-  BSON_APPEND_INT64(sub, "index", (int64_t)index);
-  BSON_APPEND_INT64(sub, "term", (int64_t)term);
-  bson_append_document_end(to, sub);
+  BCON_APPEND(to, name, "{", "index", BCON_INT64((int64_t)index), "term", BCON_INT64((int64_t)term), "}");
 }
 
 static struct position take_position(const bson_t *from, const char *name) {

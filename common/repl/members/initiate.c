@@ -18,13 +18,10 @@
 #include "common/repl/repl_internal.h"
 
 static void default_config(const struct repl *r, bson_t *out) {
-  bson_t members;
   BSON_APPEND_UTF8(out, "_id", r->set_name);
   BSON_APPEND_INT32(out, "version", 1);
   if (!strcmp(r->program, "configsvr")) BSON_APPEND_BOOL(out, "configsvr", true);
-  BSON_APPEND_ARRAY_BEGIN(out, "members", &members);
-  BCON_APPEND(&members, "0", "{", "_id", BCON_INT32(0), "host", BCON_UTF8(r->self), "}");
-  bson_append_array_end(out, &members);
+  BCON_APPEND(out, "members", "[", "{", "_id", BCON_INT32(0), "host", BCON_UTF8(r->self), "}", "]");
 }
 
 // Asks every member who it is: all have to answer, none may be in a set. Fills in the members and the host that is this

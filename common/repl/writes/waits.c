@@ -123,12 +123,10 @@ uint64_t waits_last_time_after(const struct repl *r, uint64_t index) {
 static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int64_t timeout_ms) {
   const char *primary = status_primary(r);
   if (!primary || !r->remotes) return;
-  bson_t body = BSON_INITIALIZER, data;
+  bson_t body = BSON_INITIALIZER;
   BSON_APPEND_INT32(&body, "appendOplogNote", 1);
   doc_append_ts(&body, "maxClusterTime", ts);
-  BSON_APPEND_DOCUMENT_BEGIN(&body, "data", &data);
-  BSON_APPEND_UTF8(&data, "reason", "a read waits for this time");
-  bson_append_document_end(&body, &data);
+  BCON_APPEND(&body, "data", "{", "reason", "a read waits for this time", "}");
   struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = timeout_ms};
   const bson_t *reply;
   struct error err;

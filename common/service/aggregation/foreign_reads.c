@@ -184,9 +184,7 @@ static void append_collation(bson_t *to, const bson_t *holder) {
     BSON_APPEND_DOCUMENT(to, "collation", &collation);
     return;
   }
-  BSON_APPEND_DOCUMENT_BEGIN(to, "collation", &collation);
-  BSON_APPEND_UTF8(&collation, "locale", "simple");
-  bson_append_document_end(to, &collation);
+  BCON_APPEND(to, "collation", "{", "locale", "simple", "}");
 }
 
 const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,

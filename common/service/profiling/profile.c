@@ -233,10 +233,8 @@ void profile_append_status(const struct profile *p, bson_t *reply) {
   bson_append_document_end(reply, &doc);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "opLatencies", &doc);
   for (int i = 0; i < COMMAND_FAMILIES; i++) {
-    bson_t *one = DOC_BEGIN(&doc, names[i]);
-    BSON_APPEND_INT64(one, "latency", p->families[i].micros);
-    BSON_APPEND_INT64(one, "ops", p->families[i].ops);
-    bson_append_document_end(&doc, one);
+    BCON_APPEND(&doc, names[i], "{", "latency", BCON_INT64(p->families[i].micros), "ops",
+                BCON_INT64(p->families[i].ops), "}");
   }
   bson_append_document_end(reply, &doc);
 }

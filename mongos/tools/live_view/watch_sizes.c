@@ -26,13 +26,11 @@ static bool ask(struct operation *op, struct view *v, const char *shard, const c
 
 // Returns the bytes that a shard owns of the collection, or -1 if it does not reply.
 static int64_t shard_bytes(struct operation *op, struct view *v, const struct routing *r, const char *shard) {
-  bson_t *body = arena_bson(op->arena), list, one, stats;
+  bson_t *body = arena_bson(op->arena), one, stats;
   const bson_t *reply;
   bson_iter_t it;
   BSON_APPEND_INT32(body, "_shardsvrGetStatsForBalancing", 1);
-  BSON_APPEND_ARRAY_BEGIN(body, "collections", &list);
-  BCON_APPEND(&list, "0", "{", "ns", BCON_UTF8(r->ns), "UUID", BCON_UUID(r->collection.uuid), "}");
-  bson_append_array_end(body, &list);
+  BCON_APPEND(body, "collections", "[", "{", "ns", BCON_UTF8(r->ns), "UUID", BCON_UUID(r->collection.uuid), "}", "]");
   BSON_APPEND_INT32(body, "scaleFactor", 1);
   if (!ask(op, v, shard, "admin", body, &reply) || !doc_doc(reply, "stats", &stats)) return -1;
   if (!bson_iter_init(&it, &stats) || !bson_iter_next(&it)) return -1;

@@ -145,18 +145,12 @@ static int64_t id_of(const struct write_loop *l, int64_t n) {
 static const bson_t *order_of(struct operation *op, const struct write_loop *l, int64_t customer,
                               const uint8_t session[16], int64_t txn) {
   static const char *const states[] = {"open", "paid", "sent"};
-  bson_t *body = arena_bson(op->arena), documents, order;
+  bson_t *body = arena_bson(op->arena);
   BSON_APPEND_UTF8(body, "insert", "orders");
   doc_append_uuid(body, "collectionUUID", l->writer->view->own_orders); // After a drop, it must not create another one.
-  BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
-  BSON_APPEND_DOCUMENT_BEGIN(&documents, "0", &order);
-  BSON_APPEND_INT64(&order, "_id", id_of(l, l->acknowledged));
-  BSON_APPEND_INT32(&order, "customerId", (int32_t)customer);
-  BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
-  BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms());
-  BSON_APPEND_INT32(&order, "total", (int32_t)(random_u64() % 500));
-  bson_append_document_end(&documents, &order);
-  bson_append_array_end(body, &documents);
+  BCON_APPEND(body, "documents", "[", "{", "_id", BCON_INT64(id_of(l, l->acknowledged)), "customerId",
+              BCON_INT32((int32_t)customer), "status", BCON_UTF8(states[random_u64() % 3]), "orderDate",
+              BCON_DATE_TIME(clock_wall_ms()), "total", BCON_INT32((int32_t)(random_u64() % 500)), "}", "]");
   BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   BSON_APPEND_INT64(body, "txnNumber", txn);
   return body;
