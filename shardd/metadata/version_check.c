@@ -319,7 +319,7 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   *out = (struct access){.ns = ns, .inside = out->inside};
   struct check check = {.sh = sh, .request = r, .write = write, .access = out};
   if (!check_request(op, &check, err)) return false;
-  // A deposed primary can load a table with a range that has migrated to its successor. Writes and commits fail there.
+  // Rule V9. Writes and commits fail on a deposed primary anyway.
   const struct ns_metadata *n = check.metadata;
   bool is_unproved = !write && !r->transaction && out->owner_map && n->version.major > 1 && n->confirmed != n->routing;
   bool ok = !is_unproved || !repl_in_office(sh->node.repl) || repl_confirm(op, sh->node.repl, err);

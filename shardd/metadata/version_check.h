@@ -25,6 +25,8 @@
 // V7. A secondary discards its metadata when it applies its primary's record of a new placement.
 // V8. A primary that steps down keeps only the metadata that matches its data. It discards an entry if a critical section
 //     was blocking it, or if no majority has confirmed this primary since the entry was loaded. Rule V7 then applies.
+// V9. After a shard's first migration, its primary reads by a routing table only if a majority has confirmed its role since
+//     the table was loaded. A deposed primary could otherwise miss a range that has migrated to its successor.
 #ifndef SHARDLET_SHARDD_VERSION_CHECK_H
 #define SHARDLET_SHARDD_VERSION_CHECK_H
 
