@@ -282,6 +282,8 @@ static bool join_or_start(struct request *r, struct ddl_scope scope, ddl_job_fn 
   if (!j) j = start(r, scope, fn);
   j->refs++;
   bool ok = attend(r->op, j, err);
+  struct trace *trace = operation_trace(r->op);
+  if (trace) trace->may_have_written |= !j->done || j->trace.may_have_written;
   if (ok && j->err.code) {
     error_copy(err, &j->err, r->op->arena);
     ok = false;

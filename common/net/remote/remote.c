@@ -298,11 +298,11 @@ static int32_t error_of_call(const struct traced_call *call, const char *name, b
   return !code || is_expected || !strcmp(name, "_reachTime") || !strcmp(name, "ping") ? 0 : code;
 }
 
-// Returns true for a search, for a transaction's commands before its commit, and for a write that has changed nothing.
+// Returns true for a search or a probe, for a transaction's commands before its commit, and for a write that has changed nothing.
 // A router sends such commands around a write, and they must not cast doubt on that write's failure.
 static bool wrote_nothing(const char *name, const bson_t *body, const bson_t *reply) {
   bson_t last;
-  if (!strcmp(name, "find")) return true;
+  if (!strcmp(name, "find") || !strcmp(name, "ping") || !strcmp(name, "appendOplogNote")) return true;
   if (doc_has(body, "autocommit")) return !strcasestr(name, "commitTransaction");
   if (!reply || (strcmp(name, "update") != 0 && strcmp(name, "delete") != 0 && strcasecmp(name, "findAndModify") != 0))
     return false;

@@ -34,8 +34,19 @@ static bool counts_changes(const bson_t *reply) {
   return doc_i64(reply, "nModified", 0) > 0 || doc_has(reply, "upserted");
 }
 
+// Each effect of these commands begins with a proposal or a call, which the request's trace notes.
+static bool is_traced_ddl(const struct request *r) {
+  static const char names[] =
+      " create collMod drop dropDatabase renameCollection createIndexes dropIndexes shardCollection reshardCollection "
+      "moveChunk"
+      " moveRange movePrimary _shardsvrCreateCollection _shardsvrChangeDefinition _shardsvrDropCollection"
+      " _shardsvrDropDatabase _shardsvrRenameCollection _shardsvrReshardCollection _shardsvrMovePrimary ";
+  return strstr(names, arena_printf(r->op->arena, " %s ", r->command->name)) && strcmp(r->db, "local") != 0;
+}
+
 enum verdict verdict_of(const struct trace *t, const struct request *r, const bson_t *reply, int32_t code) {
   bool commits = !strcmp(r->command->name, "commitTransaction");
+  if (code && !r->autocommit_given && !t->may_have_written && !t->repeated && is_traced_ddl(r)) return VERDICT_NO;
   if ((!commits && !writes_documents(r)) || doc_bool(r->body, "help", false)) return VERDICT_NONE;
   if (!commits && r->autocommit_given) return VERDICT_IF_COMMITTED;
   if (!reply || doc_has(reply, "writeConcernError")) return VERDICT_UNKNOWN;

@@ -125,6 +125,16 @@ for (const shards of [2, 0]) describe(shards ? 'Through a router' : 'On a plain 
     await failing(member, 'insert', { closeConnection: true });
     await check(front, insert({ _id: nextId++, k: 1 }), 'unknown');
   });
+  test('DDL that fails without an effect: no', async () => {
+    const verdictOn = async command => (await recordOf(front, command)).applied;
+    assert.equal(await verdictOn({ create: 'c', capped: true, size: 4096 }), 'no');
+    assert.equal(await verdictOn({ create: 'created' }), undefined);
+    // The build fails after it has created the index.
+    await front.run({ insert: 'created', documents: [{ a: 1 }, { a: 1 }], $db: 'd' });
+    assert.equal(await verdictOn({ createIndexes: 'created', indexes: [{ name: 'a', key: { a: 1 }, unique: true }] }), undefined);
+    await failing(member, shards ? '_shardsvrDropCollection' : 'drop', { writeConcernError: { code: 64, errmsg: 'injected' } });
+    assert.equal(await verdictOn({ drop: 'created' }), undefined);
+  });
   if (!shards) test('The database local has no log', async () => {
     await check(front, { insert: 'own', documents: [{ _id: 1 }, { _id: 1 }], $db: 'local' }, 'partly');
   });
@@ -163,6 +173,24 @@ for (const shards of [2, 0]) describe(shards ? 'Through a router' : 'On a plain 
     const { code, applied } = await recordOf(front, commit);
     assert.deepEqual([code, applied], [NO_SUCH_TRANSACTION, 'unknown']);
   });
+});
+
+test('A drop has a verdict if it fails before its decision', slowOnly(), async t => {
+  const cluster = await Cluster.start({ argv: parameters({ enableTestCommands: 1 }) }), router = clientOf({ host: cluster.routers[0].hostPort });
+  t.after(() => cluster.stop());
+  await router.run({ enableSharding: 'd', primaryShard: 'sh1' });
+  for (const name of ['c', 'target']) await router.run({ shardCollection: `d.${name}`, key: { k: 'hashed' } });
+  await router.run({ ...insert(FIRST), $db: 'd' });
+  const [participant] = cluster.sets.sh2.members;
+  await failPoint(clientOf({ host: participant.hostPort }), 'failCommand',
+    { failCommands: ['_shardsvrDropCollectionParticipant'], failInternalCommands: true, blockConnection: true, blockTimeMS: 2000 }, { times: 1 });
+  const decided = await recordOf(router, { drop: 'target', maxTimeMS: 1000 });
+  assert.deepEqual([decided.code, decided.applied], [50, undefined]);
+  await router.run({ drop: 'target', $db: 'd' });
+  await participant.stop('SIGKILL');
+  assert.equal((await recordOf(router, { drop: 'c' })).applied, 'no');
+  await participant.start();
+  assert.equal((await router.run({ count: 'c', $db: 'd' })).n, 1);
 });
 
 test('Writes that lack a majority under the parameter rollbacks', slowOnly(), async t => {
