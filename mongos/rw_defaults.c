@@ -87,7 +87,7 @@ void router_rw_defaults_append(const struct request *r, enum call_kind kind, bso
 void router_rw_defaults_append_status(const struct router *rt, bson_t *reply) {
   const bson_t *read = rt->defaults.read, *write = rt->defaults.write;
   bson_t *section = DOC_BEGIN(reply, "defaultRWConcern");
-  BCON_APPEND(section, "defaultReadConcern", "{", "level", read ? doc_str(read, "level", "") : "local", "}");
+  BCON_APPEND(section, "defaultReadConcern", "{", "level", BCON_UTF8(read ? doc_str(read, "level", "") : "local"), "}");
   bson_t *concern = DOC_BEGIN(section, "defaultWriteConcern");
   if (write)
     bson_copy_to_excluding_noinit(write, concern, "provenance", NULL);

@@ -56,7 +56,7 @@ static const bson_t *roles_variable(struct arena *a, const bson_t *user) {
   for (bson_iter_t it = doc_children(user, "inheritedRoles"); bson_iter_next(&it);) {
     iter_doc(&role, &it);
     const char *name = doc_str(&role, "role", ""), *db = doc_str(&role, "db", "");
-    BCON_APPEND(all, bson_iter_key(&it), "{", "_id", BCON_UTF8(arena_printf(a, "%s.%s", db, name)), "role",
+    BCON_APPEND(all, BCON_UTF8(bson_iter_key(&it)), "{", "_id", BCON_UTF8(arena_printf(a, "%s.%s", db, name)), "role",
                 BCON_UTF8(name), "db", BCON_UTF8(db), "}");
   }
   return all;

@@ -94,7 +94,7 @@ const bson_t *buckets_pipeline(struct arena *a, const bson_t *options, bool sort
   bson_t *vars = arena_bson(a), *stages = arena_bson(a), *bucket = bucket_expression(a);
   if (!time_series_of(options, &t)) return stages;
   bson_t *start = start_expression(a, &t, time_series_rounding_seconds(options) * 1000);
-  BCON_APPEND(vars, "start", BCON_DOCUMENT(start), "rounded", "{", t.time_field, BCON_DOCUMENT(start), "}");
+  BCON_APPEND(vars, "start", BCON_DOCUMENT(start), "rounded", "{", BCON_UTF8(t.time_field), BCON_DOCUMENT(start), "}");
   if (sorts_meta)
     BSON_APPEND_BOOL(vars, "closed", false);
   else

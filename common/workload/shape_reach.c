@@ -95,9 +95,9 @@ static void add_condition(struct example *x, const char *path, enum bound bound,
     if (fixes_inside ? !path_starts_with(field, path) : strcmp(field, path) != 0) continue;
     x->conditions++;
     if (bound == BOUND_RANGE)
-      BCON_APPEND(out, field, "{", "$gt", BCON_INT32(0), "}");
+      BCON_APPEND(out, BCON_UTF8(field), "{", "$gt", BCON_INT32(0), "}");
     else if (bound == BOUND_VALUES || (position & IN_ALTERNATIVE)) // the branches of an $or can have different values
-      BCON_APPEND(out, field, "{", "$in", "[", BCON_INT32(1), BCON_INT32(2), "]", "}");
+      BCON_APPEND(out, BCON_UTF8(field), "{", "$in", "[", BCON_INT32(1), BCON_INT32(2), "]", "}");
     else
       BSON_APPEND_INT32(out, field, 1);
   }

@@ -103,7 +103,8 @@ const bson_t *time_series_first_indexes(struct arena *a, const bson_t *options) 
   if (!time_series_of(options, &t)) return NULL;
   struct bson_array specs = {.bson = arena_bson(a)};
   bson_t *by_time = arena_bson(a), *by_series = arena_bson(a), *key = arena_bson(a), collation;
-  BCON_APPEND(by_time, "key", "{", t.time_field, BCON_INT32(TIME_INDEX_DIRECTION), "}", "name", TIME_INDEX_NAME);
+  BCON_APPEND(by_time, "key", "{", BCON_UTF8(t.time_field), BCON_INT32(TIME_INDEX_DIRECTION), "}", "name",
+              TIME_INDEX_NAME);
   bson_array_add(&specs, by_time);
   if (!t.meta_field) return specs.bson;
   BSON_APPEND_INT32(key, t.meta_field, 1);

@@ -35,7 +35,8 @@ static void append_index_sizes(const struct collection *c, int64_t scale, bson_t
   bson_array_end(out, &building);
   BSON_APPEND_DOCUMENT_BEGIN(out, "indexDetails", &sizes);
   for (size_t i = 0; i < c->n_indexes; i++)
-    if (!index_is_internal(c, c->indexes[i])) BCON_APPEND(&sizes, c->indexes[i]->name, "{", "type", "sqlite", "}");
+    if (!index_is_internal(c, c->indexes[i]))
+      BCON_APPEND(&sizes, BCON_UTF8(c->indexes[i]->name), "{", "type", "sqlite", "}");
   bson_append_document_end(out, &sizes);
   BSON_APPEND_DOCUMENT_BEGIN(out, "indexSizes", &sizes);
   for (size_t i = 0; i < c->n_indexes; i++) {

@@ -55,7 +55,7 @@ static void report_index(struct validation *v, const struct index *i, int64_t ke
   bool usable = collation_check_available(i->form->collation, &problem) && index_check_rebuilt(v->c, i, &problem);
   if (!usable) bson_array_add_str(&v->errors, problem.message);
   doc_append_num(v->keys_per_index, i->name, keys);
-  BCON_APPEND(v->details, i->name, "{", "valid", BCON_BOOL(usable && consistent), "}");
+  BCON_APPEND(v->details, BCON_UTF8(i->name), "{", "valid", BCON_BOOL(usable && consistent), "}");
 }
 
 static bool attempt_counts(struct request *r, struct collection *c, struct validation *v, struct error *err) {

@@ -45,7 +45,7 @@ void secrets_append_field(bson_t *to, const bson_iter_t *field, bool carried) {
   } else if (bson_empty(inner)) {
     doc_append_iter(to, NULL, field);
   } else if (inner->len > SEARCHED_BYTES) {
-    BCON_APPEND(to, name, "{", "$truncated", BCON_BOOL(true), "}");
+    BCON_APPEND(to, BCON_UTF8(name), "{", "$truncated", BCON_BOOL(true), "}");
   } else {
     (array ? bson_append_array_begin : bson_append_document_begin)(to, name, -1, &shown);
     secrets_append_fields(&shown, inner);

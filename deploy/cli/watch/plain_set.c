@@ -110,7 +110,7 @@ void plain_set_skip_launcher(struct plain_set *s) {
 }
 
 static void update_members(struct arena *a, struct plain_set *s, const char *hosts) {
-  bson_t *sets = ARENA_BCON(a, s->name, BCON_UTF8(arena_printf(a, "%s/%s", s->name, hosts)));
+  bson_t *sets = ARENA_BCON(a, BCON_UTF8(s->name), BCON_UTF8(arena_printf(a, "%s/%s", s->name, hosts)));
   member_list_update(a, &s->members, sets);
   if (member_list_is_published(&s->members)) member_list_publish(a, &s->members);
 }

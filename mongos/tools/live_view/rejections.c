@@ -49,7 +49,7 @@ static const bson_t *retry_hosts(struct arena *a, const bson_t **steps, int64_t 
     if (doc_double(*steps, "start", 0) < end_ms || doc_i64(*steps, "depth", 0) > depth) continue;
     if (!strcmp(kind, "refresh") && !refreshed) bson_reinit(hosts);
     refreshed |= !strcmp(kind, "refresh");
-    if (!strcmp(kind, "reply")) BCON_APPEND(hosts, doc_str(*steps, "on", ""), BCON_BOOL(true));
+    if (!strcmp(kind, "reply")) BCON_APPEND(hosts, BCON_UTF8(doc_str(*steps, "on", "")), BCON_BOOL(true));
   }
   return hosts;
 }

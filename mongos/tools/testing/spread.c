@@ -37,7 +37,7 @@ static const bson_t *distinct_values(struct request *r, const char *ns, const st
     const char *name = arena_printf(a, "f%zu", i);
     BCON_APPEND(value, "$ifNull", "[", BCON_UTF8(arena_printf(a, "$%s", key->paths[i])), BCON_NULL, "]");
     if ((int)i == key->hashed)
-      BCON_APPEND(values, name, "{", "$toHashedIndexKey", BCON_DOCUMENT(value), "}");
+      BCON_APPEND(values, BCON_UTF8(name), "{", "$toHashedIndexKey", BCON_DOCUMENT(value), "}");
     else
       BSON_APPEND_DOCUMENT(values, name, value);
   }

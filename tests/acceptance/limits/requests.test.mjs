@@ -141,3 +141,21 @@ test('a long run of combining marks has the same result with and without an inde
   await c.createIndex({ s: 1 }, { collation });
   assert.equal(await c.countDocuments({ s }, { collation, hint: 's_1' }), 1);
 });
+
+// libbson's BCON reads a string that begins with a bracket as the beginning or the end of a document.
+test('a name may begin with a bracket', async () => {
+  for (const name of ['{a', '[a]', '}', ']']) {
+    const c = db.collection('brackets'), series = db.collection('bracket_series');
+    await c.insertOne({ _id: 1, [name]: null, at: [0, 0] });
+    await c.createIndex({ at: '2d' }, { name });
+    assert.ok(name in (await db.command({ collStats: 'brackets' })).indexSizes);
+    assert.ok((await db.command({ validate: 'brackets' })).valid);
+    assert.equal((await c.aggregate([{ $geoNear: { near: [0, 0], distanceField: name } }]).next())[name], 0);
+    const graph = { from: 'brackets', startWith: null, connectFromField: 'none', connectToField: name, as: 'found' };
+    assert.equal((await c.aggregate([{ $graphLookup: graph }]).next()).found.length, 1);
+    await db.createCollection('bracket_series', { timeseries: { timeField: name, metaField: 'm' } });
+    await series.insertOne({ [name]: new Date(0), m: 1 });
+    assert.equal(await db.collection('system.buckets.bracket_series').countDocuments(), 1);
+    await Promise.all([c.drop(), series.drop()]);
+  }
+});

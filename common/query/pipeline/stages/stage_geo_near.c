@@ -106,7 +106,7 @@ static const bson_t *merge_pattern(struct stage_parser *p, const struct geo_near
   const char *place = g->place_field;
   if (place && (path_begins(place, g->distance_field) || path_begins(g->distance_field, place))) {
     p->vars->metadata->asked[META_DISTANCE] = true;
-    BCON_APPEND(pattern, g->distance_field, "{", "$meta", SORT_NEAREST_FIRST, "}");
+    BCON_APPEND(pattern, BCON_UTF8(g->distance_field), "{", "$meta", SORT_NEAREST_FIRST, "}");
   } else {
     BSON_APPEND_INT32(pattern, g->distance_field, 1);
   }

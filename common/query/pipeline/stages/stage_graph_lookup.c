@@ -193,7 +193,7 @@ static const bson_t *filter_for(const struct search *x, const struct bson_array 
                                 struct error *err) {
   const bson_t *filter = join_filter(x->arena, x->g->connect_to, values->bson, err);
   if (!filter || !with_null) return filter;
-  bson_t *null = ARENA_BCON(x->arena, x->g->connect_to, "{", "$type", BCON_INT32(BSON_TYPE_NULL), "}");
+  bson_t *null = ARENA_BCON(x->arena, BCON_UTF8(x->g->connect_to), "{", "$type", BCON_INT32(BSON_TYPE_NULL), "}");
   return values->n ? join_two(x->arena, "$or", filter, null) : null;
 }
 

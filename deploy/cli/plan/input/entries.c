@@ -346,7 +346,7 @@ static void expand_arrays(const bson_t *from, bson_t *to) {
     const char *name = bson_iter_key(&it);
     bool is_array = BSON_ITER_HOLDS_ARRAY(&it);
     if (BSON_ITER_HOLDS_UTF8(&it) && !strncmp(bson_iter_utf8(&it, NULL), "?array", strlen("?array"))) {
-      BCON_APPEND(to, name, "[", "?", "?", "]");
+      BCON_APPEND(to, BCON_UTF8(name), "[", "?", "?", "]");
     } else if (is_array || BSON_ITER_HOLDS_DOCUMENT(&it)) {
       bson_t copy;
       const bson_t *inner = ITER_DOC(&it);
@@ -387,7 +387,7 @@ static void add_shape(struct entry *x, const bson_t *shape, int64_t count) {
 static void add_classes(struct entry *x, const bson_t *key, int64_t one_key, int64_t several_keys) {
   bson_t *equalities = arena_bson(x->arena), *list = arena_bson(x->arena);
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
-    if (bson_empty(list)) BCON_APPEND(list, bson_iter_key(&it), "{", "$in", "[", "?", "...", "]", "}");
+    if (bson_empty(list)) BCON_APPEND(list, BCON_UTF8(bson_iter_key(&it)), "{", "$in", "[", "?", "...", "]", "}");
     BSON_APPEND_UTF8(equalities, bson_iter_key(&it), "?");
   }
   add_shape(x, equalities, one_key);
