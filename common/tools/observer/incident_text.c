@@ -29,6 +29,10 @@ static const char *reply_text(struct arena *a, const bson_t *details) {
   return arena_printf(a, "has %s and replied %s", wanted, error);
 }
 
+const char *rejection_headline(struct arena *a, const char *router, const bson_t *details) {
+  return arena_printf(a, "%s replied %s to %s", doc_str(details, "shard", ""), doc_str(details, "error", ""), router);
+}
+
 const char *rejection_text(struct arena *a, const char *router, const bson_t *details) {
   const char *command = doc_str(details, "command", "command"), *shard = doc_str(details, "shard", "");
   long long omitted = doc_i64(details, "omitted", 0);

@@ -6,6 +6,7 @@
 #include "common/base/arena.h"
 
 // `details` is that field of the event `stale`.
+const char *rejection_headline(struct arena *a, const char *router, const bson_t *details);
 const char *rejection_text(struct arena *a, const char *router, const bson_t *details);
 // Returns the sentences about what followed the rejection, each after a space.
 const char *rejection_outcome_text(struct arena *a, const bson_t *details);

@@ -62,6 +62,8 @@ static void tell_rejections(struct view *v, struct arena *a, const char *router,
     add_identity(to, a, router);
     buf_printf(to, ",\"details\":");
     json_doc(to, record);
+    buf_printf(to, ",\"headline\":");
+    json_text(to, rejection_headline(a, short_host(a, router), record));
     buf_printf(to, ",\"text\":");
     json_text(to, rejection_text(a, short_host(a, router), record));
     journal_end(v->journal);

@@ -4,7 +4,7 @@ import { sentenceOf } from './claims.js';
 import { isSetDemo } from './demos.js';
 import { callText } from './routes.js';
 import { isOfUser, seriesGapMs } from './state.js';
-import { duration, many, ownRouter, rangeText, rejectionText, routerText, shardsOf } from './words.js';
+import { duration, many, ownRouter, rangeText, rejectionText, shardsOf } from './words.js';
 /** @import { Conclusion } from './conclusions.js' */
 /** @import { Sentence } from './claims.js' */
 /** @import { Procedure } from './procedures.js' */
@@ -30,7 +30,7 @@ const rejectionMs = 15000;
 function rejectionSentence(moment, at) {
   const e = moment.rejection;
   if (!e || at - e.time > rejectionMs || moment.claims.some(c => c.at > e.time)) return null;
-  return [`${e.details.shard} replied ${e.details.error} to ${routerText(moment, e)}`, rejectionText(moment, e)];
+  return [rejectionText(moment, e, 'headline'), rejectionText(moment, e)];
 }
 
 /** @type {Sentence} */
@@ -138,7 +138,7 @@ export function askSentence(ask, step, c, shards) {
   const text = callText(ask), stale = ask.legs.find(leg => leg[3] === 'stale');
   const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))],
     headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
-  if (ask.error) return ['The operation failed', `${text} returned an error: ${ask.error}`];
+  if (ask.error) return ['The operation failed', `${text}: ${ask.error}`];
   if (stale) {
     return step < 3
       ? ['The router’s routing table is stale',

@@ -77,8 +77,5 @@ export const ownRouter = moment => moment.routers.find(r => r.own);
 /** Returns the label of a set that does not accept the writes of the page's router, or ''. @param {Daemons} moment @param {string} set */
 export const outageOf = (moment, set) => outageLabel(moment.claims, set, ownRouter(moment)?.name);
 
-/** Returns the launcher's name for a router, or else its host. @param {Daemons} moment @param {Record<string, any>} router @returns {string} */
-export const routerText = (moment, router) => moment.launched[router.host] ?? router.name;
-
-/** Returns the text of the event `stale`, with the launcher's name for the router. @param {Daemons} moment @param {Event} e @returns {string} */
-export const rejectionText = (moment, e) => e.text.replace(e.name, routerText(moment, e));
+/** Returns a text of the event `stale`, with the launcher's name for the router. @param {Daemons} moment @param {Event} e @returns {string} */
+export const rejectionText = (moment, e, field = 'text') => e[field].replace(e.name, moment.launched[e.host] ?? e.name);
