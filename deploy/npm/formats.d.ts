@@ -460,6 +460,8 @@ export interface DaemonEvent extends DaemonEventBase {
   state: ObservedState;
   /** The daemon's last sign of life, if the time of its failure is uncertain. */
   lastSeenAt?: number;
+  /** True if the daemon is known to be killed or paused with `--for`, without a launcher. */
+  timed?: boolean;
 }
 
 /** The member `name` has become primary. The fields from `cause` on appear if the members' records show them. */
@@ -883,7 +885,7 @@ export interface TroubledRequest {
   running?: boolean;
   /** True if the client's connection had closed before the reply. A running request can have this field too. */
   clientLeft?: boolean;
-  /** The verdict on a write or a commit. It describes only this command, and not an earlier attempt. */
+  /** The verdict on a write or a commit, or "no" for DDL that has failed without an effect. It describes only this command, and not an earlier attempt. */
   applied?:
     | 'yes'
     | 'no'

@@ -36,7 +36,7 @@ static void run_timer(struct operation *op, void *arg) {
   while ((left_ms = t->due_ms - clock_mono_ms()) > 0 && op_sleep(op, left_ms, &ignored)) continue;
   struct timer **at = find(t->key);
   if (*at == t) *at = t->next;
-  if (!op->killed) t->expire(op, t->key);
+  if (!op->killed && t->expire) t->expire(op, t->key);
   bson_free((char *)t->key.from);
   bson_free(t);
 }

@@ -9,14 +9,14 @@
 
 struct fault_key {
   const char *fault; // a static string, such as "pause"
-  const char *from;  // the other side of a cut, or NULL; it is copied
+  const char *from;  // the other side of a cut, the daemon that is killed or paused, or NULL; it is copied
   void *owner;       // the launcher's member that has the fault, or NULL for this process
 };
 
 // Ends a fault. It runs in an operation of its own after the timer was removed, and it may yield.
 typedef void fault_expiry(struct operation *op, struct fault_key key);
 
-// Replaces the timer of a fault. If `ms` is 0, the fault has no timer afterwards.
+// Replaces the timer of a fault. If `ms` is 0, the fault has no timer afterwards. `expire` may be NULL.
 void fault_timer_set(struct loop *l, struct fault_key key, int64_t ms, fault_expiry *expire);
 void fault_timer_cancel(struct fault_key key);
 // Returns the remaining milliseconds, which are at least 1. Returns 0 if the fault has no timer.

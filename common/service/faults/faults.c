@@ -180,9 +180,14 @@ static bool crash_command(struct request *r, bson_t *reply, struct error *err) {
   self_halt_crash(r->op->loop);
 }
 
+// A halted daemon cannot report its timer, so another one, which gets the field `of`, keeps a copy for the observers.
 static bool halt_command(struct request *r, bson_t *reply, struct error *err) {
+  const char *fault = r->coll ? r->coll : "", *other = doc_str(r->body, "of", NULL);
   int64_t for_ms;
-  return begin_fault(r, &for_ms, err) && self_halt_after_reply(r, r->coll ? r->coll : "", for_ms, err);
+  if (!begin_fault(r, &for_ms, err)) return false;
+  if (other)
+    fault_timer_set(r->op->loop, (struct fault_key){strcmp(fault, "pause") ? "kill" : "pause", other}, for_ms, NULL);
+  return other || self_halt_after_reply(r, fault, for_ms, err);
 }
 
 static bool hold_command(struct request *r, bson_t *reply, struct error *err) {

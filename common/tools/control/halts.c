@@ -39,6 +39,17 @@ static bool halt(struct operation *op, const struct controller *c, struct roster
   return true;
 }
 
+// Lets one of the other daemons report the timer of `d`. A failure costs only that report.
+static void share_timer(struct operation *op, const struct roster *r, const struct daemon_list *targets,
+                        const struct roster_daemon *d, const char *fault, int64_t for_ms) {
+  struct roster_daemon *witness = NULL;
+  for (struct roster_daemon **w = r->all.items; w < r->all.items + r->all.n; w++)
+    if ((*w)->responds && !daemon_list_has(targets, *w) && (!witness || is_this_process(*w))) witness = *w;
+  bson_t *command =
+      ARENA_BCON(op->arena, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms), "of", BCON_UTF8(d->id));
+  if (witness) (void)daemon_call(op, witness, command, CALL_MS, NULL, &(struct error){0});
+}
+
 // --- restart ---
 
 // Waits until the daemon serves again, so that its replica set can spare the next one.
@@ -144,6 +155,7 @@ bool request_halt(struct operation *op, const struct controller *c, const bson_t
   for (size_t i = 0; i < targets.n; i++) {
     if (!halt(op, c, targets.items[i], pauses ? "pause" : is_clean ? "stop" : "kill", fault.for_ms, err))
       return fault_fail_partly(a, &(struct daemon_list){targets.items, i}, err);
+    share_timer(op, c->roster, &targets, targets.items[i], c->client->coll, fault.for_ms);
     waits &= !is_this_process(targets.items[i]); // Its fault begins only after the reply.
   }
   if (waits) c->settle(op, c, targets.items[0], fault, &outcome);

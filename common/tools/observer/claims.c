@@ -61,6 +61,11 @@ static bool leads(const struct evidence *e, const struct daemon_state *d) {
   return is(d->state, "primary") && !d->unconfirmed && daemon_reports(d);
 }
 
+// Without a launcher, nothing ends a timed kill or pause early, so it has no remedy.
+static bool awaits_timer(const struct derivation *x, const struct daemon_state *d) {
+  return !d->row && is_probe_failure(d->state) && !bson_empty(evidence_timers(x->a, x->e, d));
+}
+
 static void add_state(struct derivation *x, const struct daemon_state *d) {
   static const struct {
     const char *state;
@@ -84,6 +89,7 @@ static void add_state(struct derivation *x, const struct daemon_state *d) {
     if (!is_probe_failure(d->state)) return;
     c->when = (struct span){d->answered_ms, d->failed_ms};
     PUT(c, "_observer", x->e->observer ? x->e->observer->name : NULL);
+    if (awaits_timer(x, d)) PUT(c, "timed", true);
     if (!d->answered_ms || d->failed_ms - d->answered_ms < VAGUE_MS) return;
     PUT(c, "lastSeenAt", d->answered_ms + x->e->clock_offset_ms);
     PUT(c, "_unseenMs", d->failed_ms - d->answered_ms);
@@ -313,11 +319,14 @@ static void put_remedy(const struct derivation *x, struct claim *c, const struct
   if (h->condition == SET_PARTITIONED && !h->missing.n && !h->ineligible.n && !h->abstaining.n)
     PUT(c, "_repair", "network");
   if (h->mismatch || h->emptied.n || (h->can_elect && h->condition != SET_NO_WRITE_MAJORITY)) return;
-  PUT(c, "_absent", &h->missing);
-  for (size_t i = 0; i < h->missing.n; i++) {
-    const char *command = process_repair_command(x->a, h->missing.items[i]->name, h->missing.items[i]->state);
+  struct daemon_list absent = {0};
+  for (struct roster_daemon **m = h->missing.items; m < h->missing.items + h->missing.n; m++) {
+    if (awaits_timer(x, (*m)->source)) continue;
+    const char *command = process_repair_command(x->a, (*m)->name, (*m)->state);
+    daemon_list_add(x->a, &absent, *m);
     if (command) bson_array_add_str(&commands, command);
   }
+  claim_put_names(c, "_absent", &absent);
   if (commands.n) PUT(c, "commands", commands.bson);
 }
 
@@ -325,8 +334,9 @@ static struct claim *add_outage(struct derivation *x, const char *set, const str
   if (h->condition == SET_WRITABLE && !h->mismatch) return NULL;
   struct claim *c = ADD(x, CLAIM_OUTAGE, NULL, "%s", set);
   const char *form = outage_form(h), *condition = health_condition_name(h->condition);
-  size_t silent = 0;
+  size_t silent = 0, timed = 0;
   for (size_t i = 0; i < h->missing.n; i++) silent += is_probe_failure(h->missing.items[i]->state);
+  for (size_t i = 0; i < h->missing.n; i++) timed += awaits_timer(x, h->missing.items[i]->source);
   c->variant = arena_printf(x->a, "%s %s", condition, form);
   BCON_APPEND(c->values, "set", BCON_UTF8(set), "condition", BCON_UTF8(condition), "_why", BCON_UTF8(form), "_voters",
               BCON_INT32(h->voters), "_nonvoters", BCON_BOOL(h->voters < h->members));
@@ -339,7 +349,7 @@ static struct claim *add_outage(struct derivation *x, const char *set, const str
   if (is(form, "no primary")) {
     PUT(c, "_cause", vacancy_cause(h));
     PUT(c, "_observer", silent ? observer_name(x->e) : NULL);
-    PUT(c, "_partition", (bool)(silent > 1 && 2 * (int)silent > h->voters));
+    PUT(c, "_partition", (bool)(silent - timed > 1 && 2 * (int)(silent - timed) > h->voters));
     PUT(c, "_config", (bool)(is(set, CONFIG_SET) && !h->can_elect));
   }
   if (!h->can_elect)
@@ -490,7 +500,7 @@ static void add_all(struct derivation *x) {
     if (d->removed || !is_complete) continue;
     add_presence(x, d);
     add_cuts(x, i);
-    if (d->row || daemon_reports(d)) add_timers(x, d);
+    add_timers(x, d);
     if (daemon_reports(d)) add_reported(x, d);
     if (daemon_reports(d)) add_waits(x, d);
     if (evidence_starts_set(e, i)) add_set(x, d->set);

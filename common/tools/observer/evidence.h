@@ -146,7 +146,7 @@ const struct daemon_state *evidence_primary(const struct evidence *e, const char
 bool evidence_starts_set(const struct evidence *e, size_t i);
 // Returns the name of a daemon, or `otherwise` if the id is unknown.
 const char *evidence_name(const struct evidence *e, const char *id, const char *otherwise);
-// Returns the array of a daemon's timers, including those that the launcher keeps for it.
+// Returns the array of a daemon's timers, including those that the launcher or another daemon keeps for it.
 const bson_t *evidence_timers(struct arena *a, const struct evidence *e, const struct daemon_state *d);
 // Returns the hold of the members that reply, as cluster_hold_merge() describes it.
 bson_t *evidence_hold(struct arena *a, const struct evidence *e);

@@ -51,13 +51,18 @@ const char *evidence_name(const struct evidence *e, const char *id, const char *
   return d ? d->name : otherwise;
 }
 
-static void add_timers(struct arena *a, const struct evidence *e, const bson_t *array, struct bson_array *timers) {
+// Adds a daemon's own timers if `d` is NULL, and otherwise the copy that it keeps of the kill or the pause of `d`.
+static void add_timers(struct arena *a, const struct evidence *e, const bson_t *array, const struct daemon_state *d,
+                       struct bson_array *timers) {
   struct array_reader r;
   r.valid = bson_iter_init(&r.it, array);
   for (bson_t timer; array_next_doc(&r, &timer);) {
-    const char *from = doc_str(&timer, "from", NULL); // A daemon knows its peers only by their ids.
-    bson_t *named = DOC_WITHOUT(a, &timer, "from");
-    if (from) BCON_APPEND(named, "from", BCON_UTF8(evidence_name(e, from, from)));
+    const char *from = doc_str(&timer, "from", NULL), *fault = doc_str(&timer, "fault", "");
+    bool is_copy = from && (!strcmp(fault, "kill") || !strcmp(fault, "pause"));
+    if (d ? !is_copy || strcmp(from, d->id) != 0 || (*fault == 'p') != !strcmp(d->state, "unresponsive") : is_copy)
+      continue;
+    bson_t *named = DOC_WITHOUT(a, &timer, "from"); // A daemon knows its peers only by their ids.
+    if (from && !is_copy) BCON_APPEND(named, "from", BCON_UTF8(evidence_name(e, from, from)));
     bson_array_add(timers, named);
   }
 }
@@ -65,8 +70,12 @@ static void add_timers(struct arena *a, const struct evidence *e, const bson_t *
 const bson_t *evidence_timers(struct arena *a, const struct evidence *e, const struct daemon_state *d) {
   struct bson_array timers = {.bson = arena_bson(a)};
   bson_t own;
-  if (d->row) add_timers(a, e, d->row->timers, &timers);
-  if ((!d->row || d->row->pid) && doc_doc(d->faults, "timers", &own)) add_timers(a, e, &own, &timers);
+  if (d->row) add_timers(a, e, d->row->timers, NULL, &timers);
+  if ((d->row ? d->row->pid : daemon_reports(d)) && doc_doc(d->faults, "timers", &own))
+    add_timers(a, e, &own, NULL, &timers);
+  for (size_t i = 0; is_probe_failure(d->state) && i < e->n; i++)
+    if (daemon_reports(e->daemons[i]) && doc_doc(e->daemons[i]->faults, "timers", &own))
+      add_timers(a, e, &own, d, &timers);
   return timers.bson;
 }
 

@@ -89,7 +89,7 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
   }
   for (size_t i = 0; i < claims.n; i++) {
     const struct claim *c = claims.items[i];
-    if (c->kind == CLAIM_UNREACHABLE && !c->witness->row)
+    if (c->kind == CLAIM_UNREACHABLE && !c->witness->row && !doc_has(c->values, "timed"))
       bson_array_add_str(notes, claim_phrase(a, "note", "unreachable", c->values));
     bool is_lasting_cut = c->kind == CLAIM_CUT && bson_empty(evidence_timers(a, e, c->witness));
     if (is_lasting_cut && (command = process_repair_command(a, c->witness->name, "cut off")))

@@ -13,6 +13,7 @@ import { isRunning } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
 import { shardlet, work, write } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
+import { status, watch } from '../../support/watching.mjs';
 import { administer } from '../../support/wire.mjs';
 
 const starts = d => fs.readFileSync(d.log, 'utf8').match(/"Build Info"/g).length;
@@ -40,6 +41,28 @@ test('kill and pause end by themselves, by role and from a driver', quickToo(), 
   assert.deepEqual(await c.findOne(), { _id: 1 });
   assert.ok(Date.now() >= (await haltOf(router)).atMs + 500);
   await rejects('kill sh1-primary', /kill -KILL \d+.*With a time, such as --for 10s/s);
+});
+
+test('the observers know the timer of a kill or a pause, and offer no remedy', async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { members: 3, waitsForElections: true }), w = await watch(t, '--uri', uri);
+  const primary = await cluster.primary('sh1'), [first, second] = cluster.sets.sh1.members.filter(m => m !== primary);
+  const timersAt = async (address, d) => (await status(t, ['--uri', address])).members.find(m => m.host === d.hostPort).timers?.map(timer => timer.fault);
+  const { names: [name] } = await run(`kill ${first.hostPort} --for 60m`);
+  await w.event('timer', { name, fault: 'kill' });
+  assert.deepEqual(await timersAt(uri, first), ['kill']);
+  assert.deepEqual(await timersAt(uri, cluster.routers[0]), undefined);
+
+  // A member that is its own target leaves the timer with another daemon.
+  await commandsOn(`mongodb://${second.hostPort}/`).run(`pause ${second.hostPort} --for 60m`);
+  try {
+    await w.event('timer', { fault: 'pause' });
+    const { text } = await w.event('outage', { set: 'sh1' });
+    assert.doesNotMatch(JSON.stringify([text, await status(t, ['--uri', uri])]), /Bring back|start it again/);
+  } finally {
+    await second.stop('SIGKILL');
+  }
+  // The member has died in its pause, so no timer will bring it back.
+  await until(async () => await timersAt(uri, second) === undefined);
 });
 
 test('a paused or stopped member does not answer, and SIGTERM ends a killed one', async t => {

@@ -56,11 +56,12 @@ test('a repair is an action if the cluster allows it, and otherwise a command', 
     const [repair] = repairsOf({ ...moment, hello: { ...moment.hello, ...hello } }, [claim(kind, { name: hello.launcher ? 'sh1-1' : name })]);
     assert.equal(repair.action ?? String(repair.commands), expected);
   }
+  assert.deepEqual(repairsOf(pageAfter(probe('sh1', 'a', 'unreachable')).moment, [claim('unreachable', { name, timed: true })]), []);
 });
 
 test('the outcome of a waiting rejection replaces its line, and equal rejections share one', () => {
   const details = { id: 1, error: 'StaleConfig', command: 'find', ns: 'shop.orders', shard: 'sh1', wanted: '2|1', retriedOn: [] };
-  const stale = (more, text = 'sh1 replied StaleConfig.') => ({ type: 'stale', time: 1500, router: 'r:1', name: 'r:1', text, details: { ...details, ...more } });
+  const stale = (more, text = 'sh1 replied StaleConfig.') => ({ type: 'stale', time: 1500, router: 'r:1', name: 'r:1', text, headline: 'sh1 replied', details: { ...details, ...more } });
   const { news } = pageAfter(stale({ waiting: true }, 'It has not been able to retry.'), stale({ id: 2, outcomeOf: 1 }, 'It retried on sh2.'));
   assert.match(news, /retried on sh2/);
   assert.doesNotMatch(news, /not been able/);

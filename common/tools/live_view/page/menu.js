@@ -22,10 +22,8 @@ function adviceFor(state, d) {
 function itemsOf(state, d, act) {
   const claims = claimsAbout(state, d);
   // A cut is repaired from either end.
-  const repairs = repairsOf(
-    state,
-    claims.map(c => ({ ...c, values: { name: d.name } })),
-  );
+  const ownClaims = claims.map(c => ({ ...c, values: { name: d.name, timed: c.values.timed } }));
+  const repairs = repairsOf(state, ownClaims);
   const canStall = d.role === 'primary' && !claims.some(c => c.kind === 'stall');
   const faults = isAway(d.role) || d.role === 'unknown' ? [] : ['kill', 'pause', 'cut', ...(canStall ? ['stall'] : [])];
   const advice = element('small');

@@ -69,8 +69,12 @@ function repairOf(state, kind, d) {
 
 /** Returns the repairs of some claims, each of them once. @param {Daemons} state @param {Claim[]} claims */
 export function repairsOf(state, claims) {
-  const all = claims.flatMap(({ kind, values }) =>
-    daemonsOf(state).flatMap(d => ((values.names ?? [values.name]).includes(d.name) && repairOf(state, kind, d)) || []),
-  );
+  const all = claims
+    .filter(c => !c.values.timed)
+    .flatMap(({ kind, values }) =>
+      daemonsOf(state).flatMap(
+        d => ((values.names ?? [values.name]).includes(d.name) && repairOf(state, kind, d)) || [],
+      ),
+    );
   return [...new Map(all.map(repair => [`${repair.label} ${repair.daemon.name}`, repair])).values()];
 }
