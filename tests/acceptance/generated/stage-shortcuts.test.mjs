@@ -170,6 +170,40 @@ test('the index of a $lookup finds all equal values', async () => {
   }
 });
 
+// --- a $lookup by fields with a $match and a $limit ---
+
+/** A variable makes the stage read for each document. */
+const byFields = (pipeline, more) => ({ $lookup: { from: 'joined', localField: 'k', foreignField: 'k', pipeline, as: 'found', ...more } });
+const SINGLY = { let: { unused: 1 } };
+
+generatedTest('a $lookup filters and limits a batch as it does single documents', { seed: seed(), rounds: 12, quickRounds: 3 }, async r => {
+  const keys = r.pick([3, 40]), key = () => r.chance(0.8) ? r.below(keys) : r.pick([null, undefined, 'a', 'A', [r.below(keys), r.below(keys)]]);
+  await fill('c', times(r.pick([3, 20, 130]), _id => ({ _id, k: key() })));
+  await fill('joined', times(r.pick([30, 400]), _id => ({ _id, k: key(), a: r.below(4), b: r.pick([r.below(4), 'a', undefined]) })));
+  const filters = [{ a: { $gt: 0 } }, { b: 'A' }, { $expr: { $gt: ['$a', '$b'] } }, { $expr: { $eq: ['$a', '$$one'] } }, { $expr: { $lt: ['$a', '$$NOW'] } }];
+  const endings = [[], [{ $unwind: '$found' }], [{ $unwind: '$found' }, { $match: { 'found.a': 2 } }]];
+  for (const ending of endings) for (const limit of [[], [{ $limit: r.pick([1, 2, 30]) }]]) {
+    const stages = [...r.chance(0.7) ? [{ $match: r.pick(filters) }] : [], ...limit], options = r.chance(0.3) ? { collation: ANY_CASE } : {};
+    await compare(r, 'c', [byFields(stages), ...ending], await aggregate(member, 'c', [byFields(stages, SINGLY), ...ending], options), { options });
+  }
+});
+
+test('such a $lookup scans once, unless a limit ends its scans early or its filter can fail', async () => {
+  const cost = async (...pipeline) => {
+    const before = await examined();
+    await aggregate(member, 'c', pipeline);
+    return await examined() - before;
+  };
+  await fill('c', times(50, _id => ({ _id, k: _id })));
+  await fill('joined', times(100, _id => ({ _id, k: _id % 50, text: _id < 50 ? '1' : 'none' })));
+  assert.equal(await cost(byFields([{ $match: { text: '1' } }, { $limit: 1 }])), 50 + 100);
+  assert.equal(await cost({ $limit: 1 }, byFields([{ $limit: 1 }])), 1 + 1);
+  await aggregate(member, 'c', [byFields([{ $match: { $expr: { $toInt: '$text' } } }, { $limit: 1 }])]);
+  await fill('c', times(300, _id => ({ _id, k: 1 })));
+  await fill('joined', times(5000, _id => ({ _id, k: 1 })));
+  assert.ok(await cost(byFields([{ $limit: 1 }])) < 2000);
+});
+
 test('a $lookup draws again for each document, also through a view', async () => {
   await fill('c', times(30, _id => ({ _id })));
   const draw = { $set: { n: { $rand: {} } } }, first = { $limit: 1 }, nested = { $lookup: { from: 'random', pipeline: [first], as: 'drawn' } };

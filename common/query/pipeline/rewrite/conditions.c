@@ -94,6 +94,10 @@ static bool condition_is_safe(struct rewrite *r, const char *name, const bson_va
   return strcmp(name, "$expr") != 0 || expression_is_safe(r, name, operand);
 }
 
+bool filter_is_safe(struct rewrite *r, const bson_value_t *filter) {
+  return every(r, filter, condition_is_safe);
+}
+
 // --- splitting ---
 
 // Finds the fields of a $jsonSchema. Returns false if a keyword could read other fields.

@@ -38,5 +38,7 @@ const bson_t *rewrite_target_filter(const struct rewrite *r);
 // Returns true if the filter consists only of guards. A guard is a condition that the rewrites have added, and it
 // rejects the documents that a later $unwind would drop.
 bool filter_is_guard(const bson_t *filter);
+// Returns true if no document can make the filter fail. It uses only the fields `arena` and `vars`.
+bool filter_is_safe(struct rewrite *r, const bson_value_t *filter);
 
 #endif

@@ -15,6 +15,9 @@
 enum {
   FIRST_BATCH = 100,
   LARGEST_BATCH = 1600,
+  // A batch also reads the partners beyond a limit. These amounts for each document cost about as much as a read of its own.
+  SPARE_PARTNERS = 8,
+  SPARE_BYTES = 32768,
 };
 
 // --- values ---
@@ -122,6 +125,7 @@ struct join {
   const char *collection, *local, *foreign;
   struct match_path *foreign_path;
   const bson_t *restriction; // may be NULL
+  int64_t limit;             // of a document's partners, or 0
   struct arena *arena;       // of the batch
   struct map *probes;        // by their values' keys
   struct map *asking;        // by a value's key
@@ -163,8 +167,9 @@ struct join *join_new(struct stage *s, const char *collection, const char *local
   return j;
 }
 
-void join_restrict(struct join *j, const bson_t *filter) {
+void join_restrict(struct join *j, const bson_t *filter, int64_t limit) {
   j->restriction = filter;
+  j->limit = BSON_MIN(limit, INT32_MAX);
 }
 
 static void ask(struct join *j, struct asking *x, struct probe *p) {
@@ -226,7 +231,7 @@ static void begin_batch(struct join *j) {
   j->docs = NULL;
   j->partners = NULL;
   j->n_docs = j->cap_docs = j->at = j->n_partners = j->cap_partners = j->partner_bytes = 0;
-  j->apart = false;
+  j->apart &= j->limit > 0; // Another attempt could examine many documents that no read of its own needs.
 }
 
 static bool take_docs(struct join *j, struct error *err) {
@@ -282,28 +287,29 @@ static void add_partner(struct join *j, const bson_t *doc) {
   ARENA_PUSH(j->arena, j->partners, j->n_partners, j->cap_partners, doc);
 }
 
-static bool open_read(struct join *j, const bson_t *filter, struct error *err) {
+static bool open_read(struct join *j, const bson_t *filter, int64_t limit, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
   const bson_t *stages = match_stages(j->arena, filter);
   if (j->restriction) stages = stages_with_match(j->arena, stages, j->restriction);
-  return host->open(host->ctx, j->collection, stages, NULL, &j->read, err);
+  struct bson_array all = bson_array_resume(doc_clone(j->arena, stages));
+  if (j->limit) bson_array_add(&all, ARENA_BCON(j->arena, "$limit", BCON_INT64(limit)));
+  return host->open(host->ctx, j->collection, all.bson, j->restriction ? stage_let(j->stage) : NULL, &j->read, err);
 }
 
 static bool take_partners(struct join *j, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
   const bson_t *filter = join_filter(j->arena, j->foreign, j->values.bson, err);
-  if (!filter || !open_read(j, filter, err)) return false;
-  for (;;) {
+  int64_t left = j->limit ? (j->limit + SPARE_PARTNERS) * (int64_t)j->n_docs : INT64_MAX;
+  size_t most_bytes = BSON_MIN((size_t)tunables.join_cache_bytes, j->limit ? SPARE_BYTES * j->n_docs : SIZE_MAX);
+  if (!filter || !open_read(j, filter, left, err)) return false;
+  while (!j->apart) {
     const bson_t *doc;
     if (!host->next(j->read, &doc, err)) return false;
     if (!doc) break;
     size_t work = 20 + doc->len / 64;
     add_partner(j, doc);
     if (!budget_spend(pipeline_budget(j->stage->pipeline), work, err)) return false;
-    if (j->partner_bytes > memory_for_buffer((size_t)tunables.join_cache_bytes)) {
-      j->apart = true;
-      break;
-    }
+    j->apart = --left == 0 || j->partner_bytes > memory_for_buffer(most_bytes);
   }
   end_read(j);
   return true;
@@ -316,7 +322,8 @@ bool join_next(struct join *j, const bson_t **doc, struct error *err) {
     begin_batch(j);
     if (!take_docs(j, err)) return false;
     if (!j->n_docs) return true;
-    if (!take_partners(j, err)) return false;
+    j->apart |= j->limit && j->n_docs < SPARE_PARTNERS; // Without an index, only such a read ends its scan early.
+    if (!j->apart && !take_partners(j, err)) return false;
   }
   const struct local_doc *next = &j->docs[j->at++];
   *doc = next->doc;
@@ -324,12 +331,13 @@ bool join_next(struct join *j, const bson_t **doc, struct error *err) {
   j->next_partner = 0;
   if (!j->apart) return true;
   end_read(j);
-  return open_read(j, next->probe->filter, err);
+  return open_read(j, next->probe->filter, j->limit, err);
 }
 
 bool join_partner(struct join *j, const bson_t **partner, struct error *err) {
   if (j->apart) return stage_host(j->stage)->next(j->read, partner, err);
   const struct probe *p = j->docs[j->at - 1].probe;
-  *partner = j->next_partner < p->n ? j->partners[p->partners[j->next_partner++]] : NULL;
+  bool has_more = j->next_partner < p->n && (!j->limit || (int64_t)j->next_partner < j->limit);
+  *partner = has_more ? j->partners[p->partners[j->next_partner++]] : NULL;
   return true;
 }

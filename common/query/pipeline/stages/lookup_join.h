@@ -16,8 +16,9 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
 struct join;
 // Takes the stage's source as its documents.
 struct join *join_new(struct stage *s, const char *collection, const char *local, const char *foreign);
-// Limits the partners to those that match a filter without variables. The filter must outlive the join.
-void join_restrict(struct join *j, const bson_t *filter);
+// Keeps only the partners that match a filter, and of those the first `limit` unless it is 0. The filter may be NULL. It
+// must outlive the join, and must not depend on the joined document.
+void join_restrict(struct join *j, const bson_t *filter, int64_t limit);
 // The source's next document, NULL at the end; and its partners one by one, NULL at the end. Both are valid until the
 // next call of join_next().
 bool join_next(struct join *j, const bson_t **doc, struct error *err);

@@ -6,6 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/splice.h"
+#include "common/query/pipeline/rewrite/rewrite.h"
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/pipeline/stages/lookup_prefix.h"
@@ -41,7 +42,7 @@ struct lookup {
   const char *index_path;
   struct splice *splice; // NULL until the stage runs
 
-  struct join *join;  // by the fields alone
+  struct join *join;  // by the fields, in batches
   struct arena *held; // else: the document at hand, its pipeline
   struct foreign_read *read;
   struct kept kept;
@@ -169,7 +170,7 @@ void stage_lookup_absorb(struct stage *s, struct stage *behind) {
 void stage_lookup_restrict(struct stage *s, const bson_t *filter) {
   struct lookup *l = s->state;
   if (l->join)
-    join_restrict(l->join, doc_copy(s->pipeline->arena, filter));
+    join_restrict(l->join, doc_copy(s->pipeline->arena, filter), 0);
   else
     l->stages = stages_with_match(s->pipeline->arena, l->stages, filter);
 }
@@ -262,7 +263,21 @@ static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t *
 
 // --- the stage ---
 
+// A $match and a $limit need no read for each document. A batch filters more documents, so the filter must be unable to fail.
+static void join_if_simple(struct stage *s, struct lookup *l) {
+  struct rewrite r = {s->pipeline->arena, s->pipeline->vars};
+  bson_value_t filter;
+  bson_t stage;
+  bool filters = doc_doc(l->stages, "0", &stage) && doc_value(&stage, "$match", &filter);
+  int64_t limit = doc_doc(l->stages, filters ? "1" : "0", &stage) ? doc_i64(&stage, "$limit", 0) : 0;
+  if (bson_count_keys(l->stages) != (uint32_t)(filters + (limit > 0)) || !stages_are_repeatable(l->stages)) return;
+  if (filters && !filter_is_safe(&r, &filter)) return;
+  l->join = join_new(s, l->from, l->local, l->foreign);
+  join_restrict(l->join, filters ? doc_copy(r.arena, VALUE_DOC(&filter)) : NULL, limit);
+}
+
 static bool next_doc(struct stage *s, struct lookup *l, struct error *err) {
+  if (!l->join && !l->read && l->from && l->local && !l->n_let) join_if_simple(s, l);
   l->given = 0;
   return l->join ? join_next(l->join, &l->doc, err) : next_by_pipeline(s, l, err);
 }
