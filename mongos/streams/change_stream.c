@@ -9,6 +9,7 @@
 #include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/service/streams/images.h"
 #include "common/service/streams/output.h"
 #include "common/sharding/catalog_scan.h"
 #include "mongos/cursors/router_cursor_internal.h"
@@ -50,6 +51,7 @@ struct change_stream {
   struct arena *places; // holds the texts of the places of the feeds, and of `last`
   struct stream_spec spec;
   struct stream_output *output;
+  const bson_t *filter; // lets the shards omit events, each of which would cost a call to every source; may be NULL
   const char *db;
   int64_t until_ms;
   enum read_mode mode;
@@ -149,6 +151,7 @@ static void make_open_command(struct change_stream *s, const struct feed *f, boo
   }
   bson_append_document_end(stage, spec);
   bson_append_document_end(&pipeline, stage);
+  if (s->filter && !is_config(f)) BCON_APPEND(&pipeline, "1", "{", "$match", BCON_DOCUMENT(s->filter), "}");
   bson_append_array_end(body, &pipeline);
   bson_t *cursor = DOC_BEGIN(body, "cursor");
   if (!reads) BSON_APPEND_INT32(cursor, "batchSize", 0);
@@ -549,6 +552,7 @@ static bool set_up(struct change_stream *s, struct request *r, const bson_t *sta
   if (!shard_list_await(r->op, rt, err)) return false;
   if (!s->spec.starts) s->spec.start = place_before(present_time(r) + 1);
   s->last = s->spec.start;
+  if (!doc_has(r->body, "collation")) s->filter = event_filter(&s->spec, s->arena, stages);
   s->output = stream_output_new(r, s->arena, rt->dispatcher, &s->spec, stages, &source, err);
   return s->output != NULL && open_or_postpone(r->op, s, err);
 }

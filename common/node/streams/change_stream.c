@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
+#include "common/service/streams/images.h"
 #include "common/service/streams/output.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
@@ -13,18 +14,30 @@
 
 // The longest waits of _reachTime for a cursor. A primary proposes its entry at once, but a secondary must ask for it.
 enum { PRIMARY_REACH_MS = 50, SECONDARY_REACH_MS = 1000 };
+// The router's filter has no work budget here, so it applies only up to these sizes. The router applies it again.
+enum { FILTER_BYTES = 2048, FILTERED_EVENT_BYTES = 65536 };
 
 struct change_stream {
   struct cursor *cursor;
   struct stream_spec spec;
   struct log_stream *log;
   struct stream_output *output; // NULL: a router gets the events as they are
+  struct match *filter;         // of a router; may be NULL
   bool dry;                     // the log had no more
   uint64_t wanted;              // a router waits until the log was read up to this time; 0 = it does not
 };
 
+// Only the events of documents are omitted, because others can end the stream. A slice has no documentKey.
+static bool is_unwanted(const struct match *filter, const bson_t *event) {
+  return filter && event && event->len <= FILTERED_EVENT_BYTES && doc_has(event, "documentKey") &&
+         !match_doc(filter, event) && match_ok(filter, NULL);
+}
+
 static bool next_event(struct operation *op, struct change_stream *s, const bson_t **doc, struct error *err) {
-  return s->output ? stream_output_next(op, s->output, doc, err) : log_stream_next(op, s->log, doc, err);
+  if (s->output) return stream_output_next(op, s->output, doc, err);
+  while (op_yield_if_due(op, err) && log_stream_next(op, s->log, doc, err))
+    if (!is_unwanted(s->filter, *doc)) return true;
+  return false;
 }
 
 static bool next_document(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
@@ -67,7 +80,12 @@ static bool set_up(struct change_stream *s, struct request *r, struct arena *a, 
   if (!namespace_allows(n->store, ns, FEATURE_CHANGE_STREAMS, err) || !stream_spec_parse(r, a, stages, &s->spec, err))
     return false;
   s->log = log_stream_new(a, n, &s->spec);
-  if (s->spec.shard) return true;
+  if (s->spec.shard) {
+    const bson_t *filter = event_filter(&s->spec, a, stages);
+    struct match *m = filter->len <= FILTER_BYTES ? match_parse(a, filter, &(struct match_options){0}, NULL) : NULL;
+    s->filter = m && !match_has_expr(m) ? m : NULL;
+    return true;
+  }
   const struct event_source source = {.next = log_stream_next, .reached = log_stream_reached, .ctx = s->log};
   s->output = stream_output_new(r, a, n->dispatcher, &s->spec, stages, &source, err);
   return s->output != NULL;

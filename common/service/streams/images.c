@@ -38,16 +38,22 @@ static void add_conditions(const struct stream_spec *s, struct arena *a, const b
   }
 }
 
+const bson_t *event_filter(const struct stream_spec *spec, struct arena *a, const bson_t *stages) {
+  bson_t *filter = arena_bson(a);
+  bson_iter_t it, stage;
+  bool more = doc_first(stages, &it);
+  while (more && bson_iter_next(&it) && bson_iter_recurse(&it, &stage) && bson_iter_find(&stage, "$match"))
+    add_conditions(spec, a, &stage, filter);
+  return filter;
+}
+
 struct event_images *event_images_new(const struct request *r, struct arena *a, struct dispatcher *d,
                                       const struct stream_spec *spec, const bson_t *stages,
                                       const struct match_options *o, struct error *err) {
   struct event_images *x = arena_alloc(a, sizeof *x);
-  bson_t preference, *filter = arena_bson(a);
-  bson_iter_t it, stage;
-  bool more = doc_first(stages, &it);
-  while (more && bson_iter_next(&it) && bson_iter_recurse(&it, &stage) && bson_iter_find(&stage, "$match"))
-    add_conditions(spec, r->op->arena, &stage, filter);
-  *x = (struct event_images){.dispatcher = d, .spec = spec, .wanted = match_parse(a, filter, o, err)};
+  bson_t preference;
+  *x = (struct event_images){
+      .dispatcher = d, .spec = spec, .wanted = match_parse(a, event_filter(spec, a, stages), o, err)};
   if (doc_doc(r->body, "$readPreference", &preference)) x->read_preference = doc_copy(a, &preference);
   return x->wanted ? x : NULL;
 }

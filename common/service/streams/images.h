@@ -12,6 +12,9 @@
 // On an update that is to be looked up: the fields of the shard key that the document lacks, each with the value null.
 #define STREAM_ABSENT "$_absent"
 
+// Returns the conditions of the leading $match stages that need no image, in `a`.
+const bson_t *event_filter(const struct stream_spec *spec, struct arena *a, const bson_t *stages);
+
 struct event_images;
 
 // Lives in `a`, as spec does. stages: the command's pipeline, which is known to be right.
