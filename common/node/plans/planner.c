@@ -374,6 +374,7 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   match_begin_planning(q->match);
   if (!check_query(q, err) || !bind_text(c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
+  if (r.n == 1 && tries && !hinted && !g.required && series_is_mostly_read(&g, r.list)) r.n = 0;
   if (!r.n && g.required && !(near && q->near_may_scan)) // Parse Server makes the index from "field=NAME "
     return error_set(err, ERR_NoQueryExecutionPlans,
                      "error processing query: ns=%s field=%s planner returned error :: caused by :: %s", c->ns,
