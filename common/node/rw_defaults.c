@@ -86,8 +86,7 @@ bool set_rw_defaults_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_BadValue,
                      "At least one of the \"defaultReadConcern\" or \"defaultWriteConcern\" fields must be present");
   if ((read && !check_read_default(read, err)) || (write && !check_write_default(write, before, err))) return false;
-  bson_t *doc = arena_bson(a);
-  BSON_APPEND_UTF8(doc, "_id", DEFAULTS_ID);
+  bson_t *doc = ARENA_BCON(a, "_id", BCON_UTF8(DEFAULTS_ID));
   append_part(doc, "defaultReadConcern", read, before);
   append_part(doc, "defaultWriteConcern", write ? complete(a, write) : NULL, before);
   doc_append_ts(doc, "updateOpTime", n->clock.time);

@@ -152,8 +152,7 @@ static const bson_t *leading_filter(struct arena *a, const bson_t *stages) {
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it) && first_field(&it, &stage) && pass_stage(&f, &stage);) {
   }
   if (f.parts.n <= 1) return part_at(a, f.parts.bson, "0");
-  bson_t *all = arena_bson(a);
-  BSON_APPEND_ARRAY(all, "$and", f.parts.bson);
+  bson_t *all = ARENA_BCON(a, "$and", BCON_ARRAY(f.parts.bson));
   return all;
 }
 

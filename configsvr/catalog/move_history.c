@@ -41,8 +41,7 @@ static bool delete_expired(struct commit *c, struct error *err) {
     if (doc_value(rows[i], "_id", &id) && !commit_delete(c, MOVE_HISTORY_NS, &id, err)) return false;
   }
   if (n == 0) return true;
-  bson_t *mark = arena_bson(c->arena);
-  BSON_APPEND_UTF8(mark, "_id", DELETED_ID);
+  bson_t *mark = ARENA_BCON(c->arena, "_id", BCON_UTF8(DELETED_ID));
   doc_append_ts(mark, "upTo", last);
   return commit_put(c, MOVE_HISTORY_NS, mark, err);
 }

@@ -26,8 +26,7 @@ static bool commit_hosts(struct commit *c, void *args, struct error *err) {
   bool found;
   if (!catalog_read_shard(c->cs, c->arena, h->shard, &s, &found, err)) return false;
   if (!found || strcmp(s.host, h->was) != 0) return true;
-  bson_t *set = arena_bson(c->arena);
-  BSON_APPEND_UTF8(set, "host", h->is);
+  bson_t *set = ARENA_BCON(c->arena, "host", BCON_UTF8(h->is));
   // A daemon that misses this change must notice it later, even if the shard has returned to its former hosts by then.
   doc_append_ts(set, "topologyTime", c->now);
   return catalog_read_doc(c->cs, c->arena, "config.shards", h->shard, &doc) &&

@@ -42,8 +42,7 @@ static const char *obstacle(const bson_t *hello) {
 
 static bool check_daemon(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
                          struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_INT32(body, "hello", 1);
+  bson_t *body = ARENA_BCON(op->arena, "hello", BCON_INT32(1));
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *hello;
   struct error cause;

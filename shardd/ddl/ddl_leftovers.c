@@ -35,8 +35,7 @@ static bool has_owner(struct arena *a, const bson_t *reply, const char *owner) {
 // *held: some shard has the operation. err: one did not say.
 static bool ask_all(struct operation *op, struct shard *sh, const char *owner, bool *held, struct error *err) {
   struct shard_list all;
-  bson_t *find = arena_bson(op->arena);
-  BSON_APPEND_UTF8(find, "find", strchr(DDL_NS, '.') + 1);
+  bson_t *find = ARENA_BCON(op->arena, "find", BCON_UTF8(strchr(DDL_NS, '.') + 1));
   BCON_APPEND(find, "readConcern", "{", "level", "majority", "}"); // not what a primary of the past remembers
   // The reply must list all operations, because a missing one loses its critical section.
   BCON_APPEND(find, "projection", "{", "uuid", BCON_INT32(1), "}", "batchSize", BCON_INT32(INT32_MAX), "singleBatch",

@@ -217,9 +217,7 @@ static bool move_step(struct operation *op, void *ctx, bool *more, struct error 
 
 static void log_step(const struct move_primary *m, const char *what, const struct error *e) {
   struct operation *op = m->r->op;
-  bson_t *details = arena_bson(op->arena);
-  BSON_APPEND_UTF8(details, "from", m->sh->name);
-  BSON_APPEND_UTF8(details, "to", m->to);
+  bson_t *details = ARENA_BCON(op->arena, "from", BCON_UTF8(m->sh->name), "to", BCON_UTF8(m->to));
   if (e) BSON_APPEND_UTF8(details, "error", e->message);
   log_change(op, m->sh, what, m->db, details);
 }

@@ -79,8 +79,7 @@ static bool put_collection(struct operation *op, struct shard *sh, struct write 
                            bool refreshing, struct error *err) {
   const struct collection_type *t = &r->collection;
   struct chunk_version v = chunk_map_version(r->chunks);
-  bson_t *row = arena_bson(op->arena);
-  BSON_APPEND_UTF8(row, "_id", r->ns);
+  bson_t *row = ARENA_BCON(op->arena, "_id", BCON_UTF8(r->ns));
   doc_append_uuid(row, "uuid", t->uuid);
   BSON_APPEND_DOCUMENT(row, "key", t->key);
   BSON_APPEND_DOCUMENT(row, "defaultCollation", t->default_collation ? t->default_collation : arena_bson(op->arena));
@@ -112,10 +111,8 @@ static bool put_rows(struct operation *op, struct shard *sh, struct write *w, co
                      size_t n, bool fresh, struct error *err) {
   const char *to = cache_chunks_ns(op->arena, ns);
   for (size_t i = 0; i < n; i++) {
-    bson_t *row = arena_bson(op->arena);
-    BSON_APPEND_DOCUMENT(row, "_id", rows[i].min);
-    BSON_APPEND_DOCUMENT(row, "max", rows[i].max);
-    BSON_APPEND_UTF8(row, "shard", rows[i].shard);
+    bson_t *row = ARENA_BCON(op->arena, "_id", BCON_DOCUMENT(rows[i].min), "max", BCON_DOCUMENT(rows[i].max), "shard",
+                             BCON_UTF8(rows[i].shard));
     doc_append_ts(row, "lastmod", rows[i].lastmod);
     if (!fresh && !delete_covered(op, sh, w, to, &rows[i], err)) return false;
     if (!local_put(&sh->node, w, to, row, err)) return false;
@@ -255,9 +252,7 @@ static bool write_database(struct operation *op, struct shard *sh, const char *d
   if (!d || database_is_cached(sh, op->arena, db, d)) return true;
   bson_value_t id = value_str(db);
   if (!d->exists) return local_delete_now(op, &sh->node, CACHE_DATABASES_NS, &id, err);
-  bson_t *row = arena_bson(op->arena);
-  BSON_APPEND_UTF8(row, "_id", db);
-  BSON_APPEND_UTF8(row, "primary", d->primary);
+  bson_t *row = ARENA_BCON(op->arena, "_id", BCON_UTF8(db), "primary", BCON_UTF8(d->primary));
   database_version_append(row, "version", &d->version);
   return local_put_now(op, &sh->node, CACHE_DATABASES_NS, row, err);
 }

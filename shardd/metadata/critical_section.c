@@ -221,9 +221,7 @@ bool section_approach(const struct request *r, struct operation *op, struct ns_m
 }
 
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads) {
-  bson_t *doc = arena_bson(a);
-  BSON_APPEND_UTF8(doc, "_id", ns);
-  BCON_APPEND(doc, "reason", "{", "owner", BCON_UTF8(owner), "text", BCON_UTF8(reason), "}");
-  BSON_APPEND_BOOL(doc, "blockReads", reads);
+  bson_t *doc = ARENA_BCON(a, "_id", BCON_UTF8(ns), "reason", "{", "owner", BCON_UTF8(owner), "text", BCON_UTF8(reason),
+                           "}", "blockReads", BCON_BOOL(reads));
   return doc;
 }

@@ -4,11 +4,8 @@
 #include "shardd/migration/donor.h"
 
 static void log_bounds(struct operation *op, struct migration_donor *d, const char *what, const bson_t *counts) {
-  bson_t *details = arena_bson(op->arena);
-  BSON_APPEND_DOCUMENT(details, "min", d->doc.min);
-  BSON_APPEND_DOCUMENT(details, "max", d->doc.max);
-  BSON_APPEND_UTF8(details, "from", d->sh->name);
-  BSON_APPEND_UTF8(details, "to", d->request.to);
+  bson_t *details = ARENA_BCON(op->arena, "min", BCON_DOCUMENT(d->doc.min), "max", BCON_DOCUMENT(d->doc.max), "from",
+                               BCON_UTF8(d->sh->name), "to", BCON_UTF8(d->request.to));
   if (counts) BSON_APPEND_DOCUMENT(details, "counts", counts);
   log_change_soon(op, d->sh, what, d->request.ns, details);
 }

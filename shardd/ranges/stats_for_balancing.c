@@ -54,8 +54,7 @@ static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
   for (bson_iter_t it = doc_iter(&collections); bson_iter_next(&it);) {
     uint8_t uuid[16];
     const bson_t *one = ITER_DOC(&it);
-    bson_t *row = arena_bson(r->op->arena);
-    BSON_APPEND_UTF8(row, "namespace", doc_str(one, "ns", ""));
+    bson_t *row = ARENA_BCON(r->op->arena, "namespace", BCON_UTF8(doc_str(one, "ns", "")));
     bool has_uuid = doc_uuid(one, "UUID", uuid);
     BSON_APPEND_INT64(row, "collSize", has_uuid ? owned_size(sh, uuid) / scale : 0);
     if (has_uuid && doc_bool(r->body, "withOrphans", false)) append_orphans(sh, uuid, &orphans, row);

@@ -59,10 +59,8 @@ static void describe(struct operation *op, const struct lead *co, bson_t *about)
 
 static void log_transition(struct operation *op, const struct lead *co, const char *state) {
   char text[37];
-  bson_t *details = arena_bson(op->arena);
-  BSON_APPEND_UTF8(details, "newState", state);
-  BSON_APPEND_UTF8(details, "oldState", co->state);
-  BSON_APPEND_UTF8(details, "namespace", co->r->ns);
+  bson_t *details = ARENA_BCON(op->arena, "newState", BCON_UTF8(state), "oldState", BCON_UTF8(co->state), "namespace",
+                               BCON_UTF8(co->r->ns));
   uuid_text(co->routing->collection.uuid, text);
   BSON_APPEND_UTF8(details, "collectionUUID", text);
   uuid_text(co->id, text);

@@ -233,8 +233,7 @@ static bool find_duplicates(struct operation *op, struct collection *c, const st
   buf_free(&d.previous);
   scan_close(d.scan);
   if (!ok || !d.n) return ok;
-  bson_t *extra = arena_bson(op->arena);
-  BSON_APPEND_ARRAY(extra, "violations", list_violations(&d));
+  bson_t *extra = ARENA_BCON(op->arena, "violations", BCON_ARRAY(list_violations(&d)));
   error_set(err, ERR_CannotConvertIndexToUnique,
             "Cannot convert the index to unique. Please resolve conflicting documents before running collMod again.");
   return error_extra(err, op->arena, extra);

@@ -174,8 +174,7 @@ struct databases {
 static bool list_database(void *ctx, const void *key, size_t len, void *value) {
   struct databases *l = ctx;
   const struct database_size *s = value;
-  bson_t *doc = arena_bson(l->arena);
-  BSON_APPEND_UTF8(doc, "name", arena_strndup(l->arena, key, len));
+  bson_t *doc = ARENA_BCON(l->arena, "name", BCON_UTF8(arena_strndup(l->arena, key, len)));
   if (!l->name_only) {
     BSON_APPEND_INT64(doc, "sizeOnDisk", s->bytes);
     BSON_APPEND_BOOL(doc, "empty", !s->any);

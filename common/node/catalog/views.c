@@ -236,8 +236,7 @@ struct listing {
 static bool add_view(void *ctx, struct collection *c) {
   struct listing *l = ctx;
   if (c->n_indexes || strcmp(c->db, l->db) != 0) return true;
-  bson_t *doc = arena_bson(l->arena);
-  BSON_APPEND_UTF8(doc, "_id", c->ns);
+  bson_t *doc = ARENA_BCON(l->arena, "_id", BCON_UTF8(c->ns));
   bson_concat(doc, c->options);
   ARENA_PUSH(l->arena, l->docs, l->n, l->cap, doc);
   return true;

@@ -187,8 +187,7 @@ static bool explain_distinct(struct explaining *x, struct error *err) {
   if (!distinct_open(x->r, x->arena, x->command, x->ns, x->reading, &key, err)) return false;
   struct tree_shape shape = {.root = STAGE_EOF, .sharded = is_sharded(x->reading)};
   if (x->reading->plan.keys.alone) {
-    bson_t *values = arena_bson(x->arena);
-    BSON_APPEND_INT32(values, "_id", 0);
+    bson_t *values = ARENA_BCON(x->arena, "_id", BCON_INT32(0));
     BSON_APPEND_INT32(values, key, 1);
     shape.projection = values;
   }

@@ -24,9 +24,7 @@ static bool read_options(const bson_t *options, struct catalog_listing *l, struc
 static bool append_collection(struct catalog_listing *l, const char *db, const bson_t *listed, struct error *err) {
   static const char *const fields[] = {"type", "options", "info", "idIndex"};
   const char *ns = arena_printf(l->r->op->arena, "%s.%s", db, doc_str(listed, "name", ""));
-  bson_t *row = arena_bson(l->r->op->arena);
-  BSON_APPEND_UTF8(row, "ns", ns);
-  BSON_APPEND_UTF8(row, "db", db);
+  bson_t *row = ARENA_BCON(l->r->op->arena, "ns", BCON_UTF8(ns), "db", BCON_UTF8(db));
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) doc_append_field(row, NULL, listed, fields[i]);
   if (l->append_placement) {
     if (!l->append_placement(l, db, ns, row, err)) return false;

@@ -69,8 +69,7 @@ void fault_timers_append(struct arena *a, const void *owner, const bson_t *repor
   struct bson_array rows = {.bson = arena_bson(a)};
   for (const struct timer *t = timers; t; t = t->next) {
     if (t->key.owner != owner) continue;
-    bson_t *row = arena_bson(a);
-    BSON_APPEND_UTF8(row, "fault", t->key.fault);
+    bson_t *row = ARENA_BCON(a, "fault", BCON_UTF8(t->key.fault));
     if (t->key.from) BSON_APPEND_UTF8(row, "from", t->key.from);
     BSON_APPEND_INT64(row, "endsAtMs", t->ends_at_ms);
     bson_array_add(&rows, row);

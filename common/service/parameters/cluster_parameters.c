@@ -60,8 +60,7 @@ static const struct cluster_parameter *find(const char *name, struct error *err)
 
 static const bson_t *document_of(struct arena *a, const struct cluster_parameter *p, uint64_t time, const bson_t *given,
                                  struct error *err) {
-  bson_t *doc = arena_bson(a);
-  BSON_APPEND_UTF8(doc, "_id", p->name);
+  bson_t *doc = ARENA_BCON(a, "_id", BCON_UTF8(p->name));
   doc_append_ts(doc, "clusterParameterTime", time);
   return p->take(given, doc, err) ? doc : NULL;
 }

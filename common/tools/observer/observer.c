@@ -118,8 +118,7 @@ void observer_publish_records(struct observer *o, const char *type, const char *
   bson_t *all = arena_bson(a), record;
   (void)history_take_reply(cursor, reply, history_fetch_since(sent_us), all);
   for (struct array_reader r = array_at(all, "records"); array_next_doc(&r, &record);) {
-    bson_t *event = arena_bson(a);
-    BSON_APPEND_UTF8(event, "run", cursor->run);
+    bson_t *event = ARENA_BCON(a, "run", BCON_UTF8(cursor->run));
     if (host) BSON_APPEND_UTF8(event, "host", host);
     bson_copy_to_excluding_noinit(&record, event, "mono", NULL);
     observer_emit(o, type, event);

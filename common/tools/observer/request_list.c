@@ -199,8 +199,7 @@ const bson_t *request_list_fetch(struct operation *op, const struct request_read
     if (d->is_router == has_router && !d->removed && !d->arbiter) l.sources[n++].daemon = d;
   }
   if (n) op_parallel(op, n, ask_source, &l);
-  bson_t *list = arena_bson(op->arena);
-  BSON_APPEND_INT64(list, "now", clock_wall_ms());
+  bson_t *list = ARENA_BCON(op->arena, "now", BCON_INT64(clock_wall_ms()));
   struct bson_array sources = BSON_ARRAY_BEGIN(list, "sources");
   for (const struct source *s = l.sources; s < l.sources + n; s++) {
     bson_array_add(&sources, source_row(op->arena, s));

@@ -24,8 +24,7 @@ static void append_count(bson_t *doc, const char *name, int64_t n, bool is_known
 static const bson_t *layout_document(struct arena *a, const struct layout *l) {
   static const char *const names[MEASURES][2] = {
       {"largestDataShare", "dataShares"}, {"largestInsertShare", "insertShares"}, {"largestQueryShare", "queryShares"}};
-  bson_t *doc = arena_bson(a);
-  BSON_APPEND_INT32(doc, "shards", (int32_t)l->shards);
+  bson_t *doc = ARENA_BCON(a, "shards", BCON_INT32((int32_t)l->shards));
   for (int m = 0; m < MEASURES; m++) append_share(doc, names[m][0], l->largest[m]);
   append_share(doc, "largestOperationShare", l->load);
   append_share(doc, "targetedShare", l->targeted);
@@ -65,8 +64,7 @@ static void append_shapes(struct arena *a, bson_t *doc, const struct candidate *
   struct bson_array list = {.bson = arena_bson(a)};
   for (size_t i = 0; i < c->n_shapes; i++) {
     const struct affected_shape *s = &c->shapes[i];
-    bson_t *one = arena_bson(a);
-    BSON_APPEND_UTF8(one, "kind", kinds[s->effect]);
+    bson_t *one = ARENA_BCON(a, "kind", BCON_UTF8(kinds[s->effect]));
     if (s->restriction) BSON_APPEND_UTF8(one, "cause", s->restriction->cause);
     BSON_APPEND_UTF8(one, "method", s->method);
     BSON_APPEND_DOCUMENT(one, "shape", s->shape);
@@ -101,8 +99,7 @@ static void append_figures(struct arena *a, const struct plan *p, bson_t *doc, c
 
 static const bson_t *candidate_document(struct arena *a, const struct plan *p, const struct candidate *c,
                                         bool with_figures) {
-  bson_t *doc = arena_bson(a);
-  BSON_APPEND_DOCUMENT(doc, "key", c->key);
+  bson_t *doc = ARENA_BCON(a, "key", BCON_DOCUMENT(c->key));
   append_problems(a, doc, c);
   if (c->change) BSON_APPEND_UTF8(doc, "change", c->change);
   if (with_figures) append_figures(a, p, doc, c);
@@ -159,8 +156,7 @@ void plan_format_json(const struct plan *p, struct buf *out, FILE *file) {
              (long long)p->settings.chunk_bytes, p->settings.growth);
   for (size_t i = 0; i < p->n_collections; i++, arena_reset(a)) {
     const struct collection_plan *c = &p->collections[i];
-    bson_t *doc = arena_bson(a);
-    BSON_APPEND_UTF8(doc, "ns", c->ns);
+    bson_t *doc = ARENA_BCON(a, "ns", BCON_UTF8(c->ns));
     append_count(doc, "documents", c->documents, c->has_data);
     append_count(doc, "bytes", c->bytes, c->has_data);
     BSON_APPEND_INT64(doc, "queries", c->queries);

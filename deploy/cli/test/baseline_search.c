@@ -111,8 +111,7 @@ static void add_lost_replies(struct baseline_search *s, const bson_t *report) {
   struct arena *a = s->arena;
   for (const bson_t **event = array_docs(a, part_at(a, report, "chaos"), "events", NULL); *event; event++) {
     if (!add_tokens(a, s->tokens, *event)) continue;
-    bson_t *guess = arena_bson(a);
-    BSON_APPEND_UTF8(guess, "cause", "lost-reply");
+    bson_t *guess = ARENA_BCON(a, "cause", BCON_UTF8("lost-reply"));
     bson_copy_to_excluding_noinit(*event, guess, "cause", "at", "action", "target", "detail", "moment", "operation",
                                   "outcome", NULL);
     bson_array_add(&s->guesses, guess);

@@ -45,8 +45,7 @@ static void hold_line(struct incidents *x, const char *text) {
 static void report_stale(struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
   const char *router = evidence_name(x->feed->evidence, doc_str(event, "router", ""), doc_str(event, "name", ""));
   const char *command = doc_str(details, "command", "command"), *shard = doc_str(details, "shard", "");
-  bson_t *fields = arena_bson(a);
-  BSON_APPEND_UTF8(fields, "router", router);
+  bson_t *fields = ARENA_BCON(a, "router", BCON_UTF8(router));
   bson_copy_to_excluding_noinit(details, fields, "id", "time", "outcomeOf", NULL);
   // Programs count the events `stale` as rejections, so the outcome has another name.
   if (doc_has(details, "outcomeOf")) {

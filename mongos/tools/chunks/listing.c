@@ -257,8 +257,7 @@ static void append_shards(const struct listing *l, bson_t *out) {
   for (const struct shard_part *part = l->shards; part < l->shards + l->cluster->n_shards; part++) {
     const char *directory = part->reply ? doc_str(part->reply, "directory", NULL) : NULL;
     if (!part->asked || (part->reply && !directory)) continue;
-    bson_t *row = arena_bson(l->arena);
-    BSON_APPEND_UTF8(row, "name", part->name);
+    bson_t *row = ARENA_BCON(l->arena, "name", BCON_UTF8(part->name));
     if (part->primary) BSON_APPEND_UTF8(row, "primary", part->primary->name);
     if (directory)
       BSON_APPEND_UTF8(row, "directory", directory);

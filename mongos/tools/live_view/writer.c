@@ -145,8 +145,7 @@ static int64_t id_of(const struct write_loop *l, int64_t n) {
 static const bson_t *order_of(struct operation *op, const struct write_loop *l, int64_t customer,
                               const uint8_t session[16], int64_t txn) {
   static const char *const states[] = {"open", "paid", "sent"};
-  bson_t *body = arena_bson(op->arena);
-  BSON_APPEND_UTF8(body, "insert", "orders");
+  bson_t *body = ARENA_BCON(op->arena, "insert", "orders");
   doc_append_uuid(body, "collectionUUID", l->writer->view->own_orders); // After a drop, it must not create another one.
   BCON_APPEND(body, "documents", "[", "{", "_id", BCON_INT64(id_of(l, l->acknowledged)), "customerId",
               BCON_INT32((int32_t)customer), "status", BCON_UTF8(states[random_u64() % 3]), "orderDate",

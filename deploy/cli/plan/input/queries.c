@@ -75,8 +75,7 @@ void queries_declare(struct queries *q, const char *db, const char *ns, const bs
   if (is_collated(options, NULL)) (void)map_puts(q->collations, ns, (void *)part_at(a, options, "collation"));
   const char *base = doc_str(options, "viewOn", NULL);
   if (!base) return;
-  bson_t *view = arena_bson(a);
-  BSON_APPEND_UTF8(view, "ns", arena_printf(a, "%s.%s", db, base));
+  bson_t *view = ARENA_BCON(a, "ns", BCON_UTF8(arena_printf(a, "%s.%s", db, base)));
   doc_append_array(view, "pipeline", part_at(a, options, "pipeline"));
   (void)map_puts(q->views, ns, view);
 }

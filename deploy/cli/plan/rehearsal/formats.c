@@ -121,9 +121,7 @@ static const bson_t *figures_document(struct arena *a, const struct layout *l) {
 }
 
 static const bson_t *collection_document(struct arena *a, const struct rehearsed_collection *c) {
-  bson_t *doc = arena_bson(a);
-  BSON_APPEND_UTF8(doc, "ns", c->plan->ns);
-  BSON_APPEND_DOCUMENT(doc, "key", c->key->key);
+  bson_t *doc = ARENA_BCON(a, "ns", BCON_UTF8(c->plan->ns), "key", BCON_DOCUMENT(c->key->key));
   if (c->error) BSON_APPEND_UTF8(doc, "error", c->error);
   BSON_APPEND_INT64(doc, "documents", c->documents);
   BSON_APPEND_DOUBLE(doc, "sampleRate", c->sample_rate);

@@ -142,8 +142,7 @@ static void take_entry(void *search, const bson_t *entry) {
 }
 
 static bool write_instructions(const struct error_search *s, const struct error_journal *journal) {
-  bson_t *entry = arena_bson(s->arena);
-  BSON_APPEND_BOOL(entry, "inject", true);
+  bson_t *entry = ARENA_BCON(s->arena, "inject", BCON_BOOL(true));
   bool written = error_journal_append(journal, entry);
   for (size_t i = 0; written && i < s->schedule.n; i++) {
     const struct known_operation *x = s->schedule.operations[i];
