@@ -77,9 +77,8 @@ static bool shard_order(struct arena *a, const struct initial_chunks_spec *spec,
                         struct error *err) {
   const char **usable = arena_alloc(a, spec->n_shards * sizeof *usable);
   size_t count = 0;
-  for (size_t i = 0; i < spec->n_shards; i++) {
+  for (size_t i = 0; i < spec->n_shards; i++)
     if (!spec->shards[i].draining) usable[count++] = spec->shards[i].name;
-  }
   if (count == 0) return error_set(err, ERR_ShardNotFound, "No non-draining shard found");
   size_t *order = arena_alloc(a, count * sizeof *order);
   initial_shard_order(count, order);
@@ -201,13 +200,12 @@ bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, str
     return error_set(err, PRESPLIT_NOT_POSSIBLE,
                      "presplitHashedZones needs an empty collection, zones, and a shard key with a hashed field");
   bool ok = true;
-  if (spec->unsplittable || !spec->empty || (spec->n_zones == 0 && spec->key->hashed != 0)) {
+  if (spec->unsplittable || !spec->empty || (spec->n_zones == 0 && spec->key->hashed != 0))
     add(&l, shard_key_global_min(spec->key, a), shard_key_global_max(spec->key, a), spec->primary);
-  } else if (spec->n_zones == 0) {
+  else if (spec->n_zones == 0)
     ok = one_per_shard(&l, spec, err);
-  } else {
+  else
     ok = along_zones(&l, spec, err);
-  }
   *out = l.chunks;
   *n = l.n;
   return ok;

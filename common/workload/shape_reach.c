@@ -119,9 +119,8 @@ static bool matches_nothing(const bson_iter_t *it) {
   const bson_t *inner = ITER_DOC(it);
   if (!strcmp(name, "$in") || !strcmp(name, "$all")) return bson_empty(inner);
   if (name[0] == '$' && strcmp(name, "$elemMatch") != 0) return !strcmp(name, "$alwaysFalse");
-  for (bson_iter_t each = doc_iter(inner); bson_iter_next(&each);) {
+  for (bson_iter_t each = doc_iter(inner); bson_iter_next(&each);)
     if (matches_nothing(&each)) return true;
-  }
   return false;
 }
 

@@ -102,11 +102,10 @@ static void mark_changed(struct leading_filter *f, const char *path) {
 static bool depends_on_changed(const struct leading_filter *f, const bson_iter_t *condition) {
   const char *name = bson_iter_key(condition);
   const bson_t *nested = ITER_DOC(condition);
-  for (size_t i = 0; i < f->n_changed; i++) {
+  for (size_t i = 0; i < f->n_changed; i++)
     if (name[0] == '$' ? memmem(bson_get_data(nested), nested->len, f->changed[i], strlen(f->changed[i])) != NULL
                        : path_starts_with(name, f->changed[i]))
       return true;
-  }
   return false;
 }
 
@@ -115,9 +114,8 @@ static void add_match(struct leading_filter *f, const bson_t *filter) {
   enum { MAX_COMPARED_BYTES = 1 << 26 };
   if (f->n_changed * filter->len > MAX_COMPARED_BYTES) return;
   bson_t *kept = arena_bson(f->arena);
-  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);)
     if (!depends_on_changed(f, &it)) doc_append_iter(kept, NULL, &it);
-  }
   if (!bson_empty(kept)) bson_array_add(&f->parts, kept);
 }
 
@@ -132,9 +130,8 @@ static bool pass_stage(struct leading_filter *f, const bson_iter_t *stage) {
     add_match(f, part_at(f->arena, spec, "query"));
     return false;
   } else if (project || strcmp(name, "$addFields") == 0 || strcmp(name, "$set") == 0) {
-    for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);)
       if (!project || !(iter_is_number(&it) || BSON_ITER_HOLDS_BOOL(&it))) mark_changed(f, bson_iter_key(&it));
-    }
   } else if (strcmp(name, "$lookup") == 0 || strcmp(name, "$graphLookup") == 0) {
     mark_changed(f, doc_str(spec, "as", ""));
   } else if (strcmp(name, "$unwind") == 0) {
@@ -201,9 +198,8 @@ static bool has_own_source(const bson_t *stages) {
   static const char *const names[] = {"$changeStream", "$collStats", "$indexStats", "$planCacheStats", "$documents"};
   bson_iter_t it, stage;
   if (!doc_get(stages, "0", &it) || !first_field(&it, &stage)) return false;
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     if (strcmp(bson_iter_key(&stage), names[i]) == 0) return true;
-  }
   return false;
 }
 
@@ -451,19 +447,16 @@ static bool stage_may_change(const bson_iter_t *stage, const char *path) {
   const char *name = bson_iter_key(stage);
   if (strcmp(name, "$set") != 0 && strcmp(name, "$addFields") != 0 && strcmp(name, "$unset") != 0) return true;
   if (BSON_ITER_HOLDS_UTF8(stage)) return paths_overlap(path, bson_iter_utf8(stage, NULL));
-  for (bson_iter_t it = iter_children(stage); bson_iter_next(&it);) {
+  for (bson_iter_t it = iter_children(stage); bson_iter_next(&it);)
     if (paths_overlap(path, path_of_element(stage, &it))) return true;
-  }
   return false;
 }
 
 static bool pipeline_may_change(const bson_value_t *pipeline, const char *path) {
   bson_iter_t it, stage;
   if (pipeline->value_type != BSON_TYPE_ARRAY) return false;
-  for (bson_iter_init_from_data(&it, pipeline->value.v_doc.data, pipeline->value.v_doc.data_len);
-       bson_iter_next(&it);) {
+  for (bson_iter_init_from_data(&it, pipeline->value.v_doc.data, pipeline->value.v_doc.data_len); bson_iter_next(&it);)
     if (first_field(&it, &stage) && stage_may_change(&stage, path)) return true;
-  }
   return false;
 }
 
@@ -476,9 +469,8 @@ bool statement_may_change(const struct statement *s, const char *path, bool *cer
   view_of(&s->update, &update);
   if (is_replacement(&s->update))
     return assignment_may_change(s, path, path_get(&update, path, &assigned) ? &assigned : NULL, certain);
-  for (bson_iter_t it = doc_iter(&update); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&update); bson_iter_next(&it);)
     if (operator_may_change(s, &it, path, certain)) return true;
-  }
   return false;
 }
 
@@ -520,13 +512,11 @@ void statement_each_change(const struct statement *s, void (*fn)(void *ctx, cons
     return;
   }
   if (s->update.value_type != BSON_TYPE_DOCUMENT && s->update.value_type != BSON_TYPE_ARRAY) return;
-  for (bson_iter_init_from_data(&it, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
-       bson_iter_next(&it);) {
+  for (bson_iter_init_from_data(&it, s->update.value.v_doc.data, s->update.value.v_doc.data_len); bson_iter_next(&it);)
     if (s->update.value_type == BSON_TYPE_DOCUMENT)
       report_targets(&c, &it);
     else if (first_field(&it, &stage))
       report_targets(&c, &stage);
-  }
 }
 
 // --- requests ---
@@ -537,9 +527,8 @@ static bool each_of_batch(const struct request *r, enum write_kind kind, stateme
   bson_t doc;
   if (r->ns == NULL || namespace_is_system(r->ns)) return true;
   if (!request_documents(r, write_statements_field(kind), &docs, &ignored)) return true;
-  for (size_t i = 0; documents_next(&docs, &doc); i++) {
+  for (size_t i = 0; documents_next(&docs, &doc); i++)
     if (!statement_of_write(kind, r->ns, &doc, i, fn, ctx)) return false;
-  }
   return true;
 }
 

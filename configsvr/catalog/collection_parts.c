@@ -12,9 +12,8 @@ static bool parse_chunk(struct arena *a, const bson_iter_t *it, struct new_chunk
   bson_t min, max;
   const bson_t *doc = ITER_DOC(it);
   const char *shard = doc_str(doc, "shard", NULL);
-  if (!shard || !doc_doc(doc, "min", &min) || !doc_doc(doc, "max", &max)) {
+  if (!shard || !doc_doc(doc, "min", &min) || !doc_doc(doc, "max", &max))
     return error_set(err, ERR_BadValue, "a chunk needs min, max and shard");
-  }
   *out = (struct new_chunk){doc_copy(a, &min), doc_copy(a, &max), arena_strdup(a, shard)};
   return true;
 }
@@ -41,14 +40,12 @@ bool parse_new_chunks(struct request *r, struct arena *a, const bson_t *pattern,
   if (!shard_key_parse(a, pattern, &key, err)) return false;
   if (!doc_doc(r->body, "chunks", &array)) return error_set(err, ERR_BadValue, "chunks must be an array");
   uint32_t count = bson_count_keys(&array);
-  if (count == 0 || count > NEW_CHUNKS_MAX) {
+  if (count == 0 || count > NEW_CHUNKS_MAX)
     return error_set(err, ERR_BadValue, "a collection begins with 1 to %d chunks, not %u", NEW_CHUNKS_MAX, count);
-  }
   *out = arena_alloc(a, count * sizeof **out);
   *n = 0;
-  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(&array); bson_iter_next(&it);)
     if (!parse_chunk(a, &it, &(*out)[(*n)++], err)) return false;
-  }
   return check_cover(a, &key, *out, *n, err);
 }
 
@@ -102,9 +99,8 @@ bool delete_some_chunks(struct commit *c, const uint8_t uuid[16], size_t limit, 
   if (more) *more = n > limit;
   if (!more && n > limit)
     return error_set(err, ERR_InvalidOptions, "the collection has more than %zu chunks: drop it first", limit);
-  for (size_t i = 0; i < n && i < limit; i++) {
+  for (size_t i = 0; i < n && i < limit; i++)
     if (!commit_delete_oid(c, "config.chunks", &list[i].id, err)) return false;
-  }
   return true;
 }
 
@@ -117,9 +113,8 @@ bool delete_tags(struct commit *c, const char *ns, struct error *err) {
   struct tag_type *tags;
   size_t n;
   if (!catalog_read_tags(c->cs, c->arena, ns, &tags, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
+  for (size_t i = 0; i < n; i++)
     if (!delete_tag(c, &tags[i], err)) return false;
-  }
   return true;
 }
 

@@ -111,9 +111,8 @@ static bool coll_stats(struct stage_request *s, struct error *err) {
   BSON_APPEND_UTF8(doc, "ns", s->ns);
   BSON_APPEND_UTF8(doc, "host", n->host_port);
   BSON_APPEND_DATE_TIME(doc, "localTime", clock_wall_ms());
-  for (bson_iter_t it = doc_iter(s->argument); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(s->argument); bson_iter_next(&it);)
     if (!coll_stats_part(s, c, &it, doc, err)) return false;
-  }
   append_doc(s, doc);
   return true;
 }
@@ -216,9 +215,8 @@ bool initial_stage_documents(struct request *r, struct arena *a, const char *ns,
   struct stage_request s = {.r = r, .arena = a, .ns = ns, .value = argument, .vars = vars, .docs.bson = docs};
   s.collectionless = strstr(ns, ".$cmd.aggregate") != NULL;
   s.argument = value_child(a, argument);
-  for (size_t i = 0; i < sizeof stages / sizeof *stages; i++) {
+  for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
     if (!strcmp(stages[i].name, stage)) return stages[i].run(&s, err);
-  }
   return error_set(err, ERR_CommandNotSupported, "pipeline stage %s is not supported on a %s", stage,
                    request_node(r)->program);
 }

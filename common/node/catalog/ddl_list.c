@@ -36,10 +36,9 @@ bool list_indexes_run(struct request *r, bson_t *reply, struct error *err) {
   struct cursor *cursor = cursor_new(r, r->ns);
   bson_t *docs = arena_bson(cursor->arena);
   uint32_t listed = 0;
-  for (size_t i = 0; c && i < c->n_indexes; i++) {
+  for (size_t i = 0; c && i < c->n_indexes; i++)
     if (c->indexes[i]->ready && !index_is_internal(c, c->indexes[i]))
       append_element(docs, listed++, c->indexes[i]->spec);
-  }
   cursor_from_array(cursor, docs);
   return cursor_reply(r, cursor, batch_size, false, reply, err);
 }

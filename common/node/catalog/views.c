@@ -36,9 +36,8 @@ static const char *target_of(struct arena *a, const char *ns, const bson_t *opti
 static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *second) {
   struct bson_array out = {.bson = arena_bson(a)};
   const bson_t *parts[] = {first, second};
-  for (size_t i = 0; i < 2; i++) {
+  for (size_t i = 0; i < 2; i++)
     for (bson_iter_t it = doc_iter(parts[i]); bson_iter_next(&it);) bson_array_add_iter(&out, &it);
-  }
   return out.bson;
 }
 
@@ -109,9 +108,8 @@ static bool visit_stage(const struct graph *g, const char *db, const char *name,
   if (argument->value_type != BSON_TYPE_DOCUMENT) return true;
   const bson_t *doc = VALUE_DOC(argument);
   if (!strcmp(name, "$facet") || !strcmp(name, "$_internalFacetParts") || !strcmp(name, "$_internalFacetMerge")) {
-    for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
+    for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);)
       if (!visit_stages(g, db, ITER_DOC(&it), depth)) return false;
-    }
   }
   if (reads && (doc_value(doc, "from", &from) || doc_value(doc, "coll", &from)) && !visit_named(g, db, &from, depth))
     return false;

@@ -59,11 +59,10 @@ void storage_stats_append(struct node *n, const struct collection *c, int64_t sc
   doc_append_num(out, "size", s.bytes / scale);
   doc_append_num(out, "count", s.count);
   if (s.count) doc_append_num(out, "avgObjSize", s.bytes / s.count);
-  if (n->hooks.collection_stats && c) {
+  if (n->hooks.collection_stats && c)
     n->hooks.collection_stats(n->hooks.ctx, c, out);
-  } else {
+  else
     BSON_APPEND_INT32(out, "numOrphanDocs", 0);
-  }
   doc_append_num(out, "storageSize", s.storage_bytes / scale);
   doc_append_num(out, "freeStorageSize", 0);
   struct capped_limits most;

@@ -199,9 +199,8 @@ static bool explain_distinct(struct explaining *x, struct error *err) {
 static bool only_statement(struct explaining *x, const char *field, const bson_t **out, struct error *err) {
   const bson_t *list;
   if (!optional_doc(x->arena, x->command, field, true, &list, err)) return false;
-  if (!list || bson_count_keys(list) != 1) {
+  if (!list || bson_count_keys(list) != 1)
     return error_set(err, ERR_InvalidLength, "explained write batches must be of size 1");
-  }
   bson_iter_t it = doc_iter(list);
   bson_iter_next(&it);
   *out = iter_child(x->arena, &it);
@@ -283,9 +282,8 @@ static const bson_t *as_statement(struct arena *a, const bson_t *command) {
                                          {"collation", "collation"}};
   bson_t *statement = arena_bson(a), none = BSON_INITIALIZER;
   if (!doc_has(command, "query")) BSON_APPEND_DOCUMENT(statement, "q", &none);
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     doc_append_field(statement, names[i][1], command, names[i][0]);
-  }
   return statement;
 }
 
@@ -424,9 +422,8 @@ static bool run_family(struct explaining *x, const bson_iter_t *first, struct er
   }
   for (size_t i = 0; i < sizeof families / sizeof *families; i++) {
     if (strcmp(families[i].name, name)) continue;
-    if (!BSON_ITER_HOLDS_UTF8(first)) {
+    if (!BSON_ITER_HOLDS_UTF8(first))
       return error_set(err, ERR_InvalidNamespace, "collection name has invalid type in explained %s", name);
-    }
     x->ns = arena_printf(x->arena, "%s.%s", x->r->db, bson_iter_utf8(first, NULL));
     x->r->ns = x->ns;
     if (!namespace_valid(x->ns, err)) return false;
@@ -448,9 +445,7 @@ bool explain_command(struct request *r, const bson_t *command, const char *verbo
   x->reply = reply;
   x->begun_us = clock_mono_us();
   bson_iter_t first;
-  if (!doc_first(command, &first)) {
-    return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
-  }
+  if (!doc_first(command, &first)) return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
   take_inner_version(x->r, command);
   BSON_APPEND_UTF8(reply, "explainVersion", "1");
   set_verbosity(x, verbosity);
@@ -461,9 +456,8 @@ bool explain_command(struct request *r, const bson_t *command, const char *verbo
 
 bool explain_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
-  if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
+  if (!BSON_ITER_HOLDS_DOCUMENT(&it))
     return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
-  }
   const char *verbosity = doc_str(r->body, "verbosity", "allPlansExecution");
   return explain_command(r, iter_child(r->op->arena, &it), verbosity, reply, err);
 }

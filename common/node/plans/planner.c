@@ -71,9 +71,8 @@ static void rank_index(const struct planning *g, const struct index *index, bool
   if ((!needed && match_planning_is_late(g->query->match)) || !candidate_consider(g, index, hinted, 0, &c)) return;
   size_t choices = tries && c.plan.plain && c.constrained ? c.plan.bounds.conflicts + 1 : 1;
   if (choices == 1 || choices > MOST_CHOICES) rank(r, &c);
-  for (size_t i = 1; choices > 1 && i <= choices && i <= MOST_CHOICES; i++) {
+  for (size_t i = 1; choices > 1 && i <= choices && i <= MOST_CHOICES; i++)
     if (candidate_consider(g, index, hinted, i, &c)) rank(r, &c);
-  }
 }
 
 static bool finds_one(const struct candidate *c) {
@@ -187,11 +186,10 @@ static struct key encode_end(struct arena *a, const bson_t *end, const struct in
 }
 
 static bool has_strings(const bson_t *end) {
-  for (bson_iter_t it = doc_iter(end); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(end); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) || BSON_ITER_HOLDS_SYMBOL(&it) || BSON_ITER_HOLDS_DOCUMENT(&it) ||
         BSON_ITER_HOLDS_ARRAY(&it))
       return true;
-  }
   return false;
 }
 
@@ -236,9 +234,8 @@ static bool narrows(struct arena *a, const struct match *bare, const struct cand
   struct index_bounds b;
   if (!c->plan.plain) return true;
   (void)bounds_build_for(a, bare, &(struct bounds_index){c->index->key, c->index->form->collation, c->plan.arrays}, &b);
-  for (size_t i = 0; i < c->constrained; i++) {
+  for (size_t i = 0; i < c->constrained; i++)
     if (!intervals_is_all(&(struct interval_set){b.fields[i].intervals, b.fields[i].n})) return true;
-  }
   return c->plan.partial;
 }
 
@@ -333,9 +330,8 @@ static size_t make_plans(const struct planning *g, const struct ranking *r, bool
     if (q->sort && plan_alternatives(g, true, &out[n])) n++;
     if ((tries || !n) && plan_alternatives(g, false, &out[n])) n++;
   }
-  for (size_t i = 1; i < r->n && n <= PLAN_MAX_RIVALS; i++) {
+  for (size_t i = 1; i < r->n && n <= PLAN_MAX_RIVALS; i++)
     if (!is_hopeless(q, &r->list[i].plan, &r->list->plan)) plan_use(g->arena, &r->list[i], &out[n++]);
-  }
   if (!n) plan_everything(g, &out[n++]);
   struct candidate by_series;
   if (n == 1 && tries && !g->required && series_plan_consider(g, out, &by_series))

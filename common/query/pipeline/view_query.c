@@ -141,9 +141,7 @@ static void add_common(bson_t *to, const bson_t *command) {
                                      "bypassDocumentValidation",
                                      "writeConcern",
                                      NULL};
-  for (size_t i = 0; same[i]; i++) {
-    doc_append_field(to, NULL, command, same[i]);
-  }
+  for (size_t i = 0; same[i]; i++) doc_append_field(to, NULL, command, same[i]);
 }
 
 static void add_cursor(bson_t *to, const bson_t *command) {
@@ -187,11 +185,10 @@ bool view_command(struct arena *a, const bson_t *command, const struct resolved_
   BSON_APPEND_UTF8(body, "aggregate", strchr(v->ns, '.') + 1);
   doc_append_array(body, "pipeline", stages.bson);
   add_cursor(body, command);
-  if (v->collation) {
+  if (v->collation)
     BSON_APPEND_DOCUMENT(body, "collation", v->collation);
-  } else {
+  else
     BCON_APPEND(body, "collation", "{", "locale", "simple", "}");
-  }
   add_common(body, command);
   *out = body;
   return true;
@@ -214,12 +211,11 @@ static void reply_named(const bson_t *from, const char *ns, bson_t *to) {
       continue;
     }
     bson_t *cursor = DOC_BEGIN(to, "cursor");
-    while (bson_iter_next(&field)) {
+    while (bson_iter_next(&field))
       if (!strcmp(bson_iter_key(&field), "ns"))
         BSON_APPEND_UTF8(cursor, "ns", ns);
       else
         doc_append_iter(cursor, NULL, &field);
-    }
     bson_append_document_end(to, cursor);
   }
 }

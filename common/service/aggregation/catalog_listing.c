@@ -55,9 +55,8 @@ static bool list_database(struct catalog_listing *l, const char *db, struct erro
   bson_iter_t it;
   BCON_APPEND(body, "listCollections", BCON_INT32(1), "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!own_list(l, db, body, "cursor.firstBatch", &it, err)) return false;
-  while (bson_iter_next(&it)) {
+  while (bson_iter_next(&it))
     if (!append_collection(l, db, ITER_DOC(&it), err)) return false;
-  }
   return true;
 }
 
@@ -74,8 +73,7 @@ bool catalog_listing_run(struct catalog_listing *l, const bson_value_t *options,
   BSON_APPEND_INT32(body, "listDatabases", 1);
   BSON_APPEND_BOOL(body, "nameOnly", true);
   if (!own_list(l, "admin", body, "databases", &it, err)) return false;
-  while (bson_iter_next(&it)) {
+  while (bson_iter_next(&it))
     if (!list_database(l, doc_str(ITER_DOC(&it), "name", ""), err)) return false;
-  }
   return true;
 }

@@ -146,9 +146,7 @@ static bool open_read(void *ctx, const char *collection, const bson_t *stages, c
 
 static void append_session(bson_t *to, const bson_t *envelope) {
   static const char *const fields[] = {"lsid", "txnNumber", "autocommit"};
-  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-    doc_append_field(to, NULL, envelope, fields[i]);
-  }
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) doc_append_field(to, NULL, envelope, fields[i]);
 }
 
 static bool next_read(struct foreign_read *f, const bson_t **doc, struct error *err) {

@@ -87,15 +87,14 @@ bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *rep
   struct bson_array list = {.bson = arena_bson(r->op->arena)};
   bson_iter_t it;
   bool ok = true;
-  if (BSON_ITER_HOLDS_ARRAY(&r->first) && bson_iter_recurse(&r->first, &it)) {
+  if (BSON_ITER_HOLDS_ARRAY(&r->first) && bson_iter_recurse(&r->first, &it))
     while (ok && list.n <= MOST_NAMES && bson_iter_next(&it))
       ok = append_parameter(d, r->op, bson_iter_utf8(&it, NULL), &list, err);
-  } else if (r->coll && !strcmp(r->coll, "*")) {
+  else if (r->coll && !strcmp(r->coll, "*"))
     for (const struct cluster_parameter *p = parameters; ok && p->name; p++)
       ok = append_parameter(d, r->op, p->name, &list, err);
-  } else {
+  else
     ok = append_parameter(d, r->op, r->coll, &list, err);
-  }
   if (ok && (!list.n || list.n > MOST_NAMES))
     return error_set(err, ERR_BadValue, "getClusterParameter takes 1 to %d names", MOST_NAMES);
   return ok && BSON_APPEND_ARRAY(reply, "clusterParameters", list.bson);

@@ -100,10 +100,9 @@ static void add_findings(struct baseline_search *s, const bson_t *report) {
 }
 
 static void add_suspects(struct baseline_search *s, const bson_t *report, bool guesses) {
-  for (const bson_t **x = array_docs(s->arena, report, "suspects", NULL); *x; x++) {
+  for (const bson_t **x = array_docs(s->arena, report, "suspects", NULL); *x; x++)
     if (suspect_is_guess(*x) == guesses && add_tokens(s->arena, s->tokens, *x))
       bson_array_add(guesses ? &s->guesses : &s->of_tests, *x);
-  }
 }
 
 // The driver hides a lost reply, but a test can still fail, for example if it counts commands.

@@ -8,7 +8,8 @@ enum { CALL_MS = 3000 };
 
 // Returns 0 if the member does not reply.
 static int64_t count_configured(struct operation *op, struct router *rt, const char *host) {
-  bson_t *body = ARENA_BCON(op->arena, "replSetGetConfig", BCON_INT32(1));
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "replSetGetConfig", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = CALL_MS};
   const bson_t *reply;
   struct error ignored;

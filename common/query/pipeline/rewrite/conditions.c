@@ -24,17 +24,15 @@ typedef bool field_test(struct rewrite *r, const char *name, const bson_value_t 
 
 static bool every(struct rewrite *r, const bson_value_t *spec, field_test *test) {
   bson_iter_t it;
-  for (spec_open(spec, &it); bson_iter_next(&it);) {
+  for (spec_open(spec, &it); bson_iter_next(&it);)
     if (!rewrite_spend(r, 0) || !test(r, bson_iter_key(&it), bson_iter_value(&it))) return false;
-  }
   return true;
 }
 
 static bool every_branch(struct rewrite *r, const bson_value_t *filters, field_test *test) {
   bson_iter_t it;
-  for (spec_open(filters, &it); bson_iter_next(&it);) {
+  for (spec_open(filters, &it); bson_iter_next(&it);)
     if (!every(r, bson_iter_value(&it), test)) return false;
-  }
   return true;
 }
 
@@ -146,9 +144,8 @@ static bool split_condition(struct rewrite *r, const char *name, const bson_valu
 
 bool conditions_split(struct rewrite *r, const bson_value_t *filter, struct conditions *out) {
   bson_iter_t it;
-  for (spec_open(filter, &it); bson_iter_next(&it);) {
+  for (spec_open(filter, &it); bson_iter_next(&it);)
     if (!split_condition(r, bson_iter_key(&it), bson_iter_value(&it), out)) return false;
-  }
   return true;
 }
 
@@ -191,9 +188,8 @@ struct renaming {
 };
 
 static const char *new_path(const struct renaming *x, const char *path) {
-  for (size_t i = 0; i < x->from->n; i++) {
+  for (size_t i = 0; i < x->from->n; i++)
     if (strcmp(x->from->paths[i], path) == 0) return x->to[i];
-  }
   return path;
 }
 

@@ -71,9 +71,8 @@ const bson_t *join_values(struct arena *a, const bson_t *doc, const char *path) 
 }
 
 static bool has_regex(const bson_t *values) {
-  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
+  for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_REGEX(&it)) return true;
-  }
   return false;
 }
 

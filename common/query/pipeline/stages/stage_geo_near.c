@@ -66,10 +66,9 @@ static bool take_option(struct stage_parser *p, struct geo_near *g, const char *
     const char *name;
     int32_t code;
   } gone[] = {{"start", 50856}, {"num", 50857}, {"limit", 50858}};
-  for (size_t i = 0; i < sizeof gone / sizeof *gone; i++) {
+  for (size_t i = 0; i < sizeof gone / sizeof *gone; i++)
     if (!strcmp(name, gone[i].name))
       return error_set(p->err, gone[i].code, "$geoNear no longer supports the '%s' parameter.", name);
-  }
   if (!strcmp(name, "near")) return take_near(p, g, v);
   if (!strcmp(name, "distanceField")) return take_text(p, v, 16606, name, &g->distance_field);
   if (!strcmp(name, "includeLocs")) return take_text(p, v, 16607, name, &g->place_field);

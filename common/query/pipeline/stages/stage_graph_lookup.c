@@ -59,28 +59,24 @@ struct search {
 // --- parsing ---
 
 static bool take_depth(struct stage_parser *p, struct graph_lookup *g, const bson_value_t *v) {
-  if (!value_is_number(v)) {
+  if (!value_is_number(v))
     return error_set(p->err, 40100, "maxDepth must be numeric, found type: %s", type_name(v->value_type));
-  }
-  if (value_double(v) < 0) {
+  if (value_double(v) < 0)
     return error_set(p->err, 40101, "maxDepth requires a nonnegative argument, found: %s", value_text(p->arena, v));
-  }
   return value_is_integral(v, &g->max_depth) ||
          error_set(p->err, 40102, "maxDepth could not be represented as a long long: %s", value_text(p->arena, v));
 }
 
 static bool take_restriction(struct stage_parser *p, struct graph_lookup *g, const bson_value_t *v) {
-  if (!value_is_doc(v)) {
+  if (!value_is_doc(v))
     return error_set(p->err, 40185, "restrictSearchWithMatch must be an object, found %s", type_name(v->value_type));
-  }
   g->restriction = arena_bson_view(p->arena, v->value.v_doc.data, v->value.v_doc.data_len);
   return stage_check_sub_pipeline(p, "$graphLookup", match_stages(p->arena, g->restriction), NULL);
 }
 
 static bool take_path(struct stage_parser *p, const char *name, const bson_value_t *v, const char **to) {
-  if (!value_is_string(v)) {
+  if (!value_is_string(v))
     return error_set(p->err, 40103, "expected string as argument for %s, found: %s", name, value_text(p->arena, v));
-  }
   *to = v->value.v_utf8.str;
   return stage_check_path(v, p->err);
 }
@@ -108,9 +104,8 @@ static bool parse_graph_lookup(struct stage_parser *p, struct stage *s, bool *ad
     return error_set(p->err, ERR_FailedToParse, "the $graphLookup stage specification must be an object, but found %s",
                      type_name(s->spec.value_type));
   }
-  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);)
     if (!take_option(p, g, bson_iter_key(&it), bson_iter_value(&it))) return false;
-  }
   if (!g->from)
     return error_set(p->err, ERR_FailedToParse, "missing 'from' option to $graphLookup stage specification");
   return (g->start && g->as && g->connect_from && g->connect_to) ||
@@ -172,9 +167,8 @@ static bool visit(struct search *x, struct key id, struct key bytes, int64_t dep
     bson_value_t n = value_int64(depth);
     doc = doc_with_path(x->arena, doc, x->g->depth_field, &n);
   }
-  if ((size_t)x->results.bson->len + doc->len > PIPELINE_STAGE_MAX_BYTES) {
+  if ((size_t)x->results.bson->len + doc->len > PIPELINE_STAGE_MAX_BYTES)
     return error_set(err, 40099, "$graphLookup reached maximum memory consumption");
-  }
   bson_array_add(&x->results, doc);
   return (!next || all_to_frontier(x, next, err)) && budget_spend(budget, 20 + bytes.len / 64, err);
 }
@@ -270,9 +264,8 @@ static bool search_at(struct search *x, int64_t depth, struct error *err) {
   x->frontier_end = &x->frontier;
   for (struct wanted *w = frontier; w; w = w->next) {
     if (!budget_spend(budget, 1, err)) return false;
-    for (size_t i = 0; w->cached && i < w->cached->n; i++) {
+    for (size_t i = 0; w->cached && i < w->cached->n; i++)
       if (!visit(x, w->cached->targets[i]->id, w->cached->targets[i]->doc, depth, err)) return false;
-    }
     if (w->cached) continue;
     w->is_queried = true;
     if (value_is_nullish(&w->value))
@@ -303,9 +296,8 @@ static bool search(struct search *x, const bson_t *doc, struct error *err) {
   } else {
     to_frontier(x, &start);
   }
-  for (int64_t depth = 0; x->frontier; depth++) {
+  for (int64_t depth = 0; x->frontier; depth++)
     if (!search_at(x, depth, err)) return false;
-  }
   return true;
 }
 

@@ -103,9 +103,8 @@ static bool take_option(struct stage_parser *p, struct lookup *l, const char *na
 }
 
 static bool check_options(struct stage_parser *p, const struct lookup *l) {
-  if (!l->from && !(l->stages && stages_make_documents(l->stages))) {
+  if (!l->from && !(l->stages && stages_make_documents(l->stages)))
     return error_set(p->err, ERR_FailedToParse, "must specify 'pipeline' when 'from' is empty");
-  }
   if (!l->as) return error_set(p->err, ERR_FailedToParse, "must specify 'as' field for a $lookup");
   if (l->stages) {
     return !l->local == !l->foreign ||
@@ -141,9 +140,8 @@ static bool parse_lookup(struct stage_parser *p, struct stage *s, bool *added) {
     return error_set(p->err, ERR_FailedToParse, "the $lookup stage specification must be an object, but found %s",
                      type_name(s->spec.value_type));
   }
-  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);) {
+  for (bson_iter_t it = value_elements(&s->spec); bson_iter_next(&it);)
     if (!take_option(p, l, bson_iter_key(&it), bson_iter_value(&it))) return false;
-  }
   if (!check_options(p, l)) return false;
   if (!l->stages) {
     l->join = join_new(s, l->from, l->local, l->foreign);

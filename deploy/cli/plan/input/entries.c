@@ -30,9 +30,8 @@ static const char *command_name(const bson_t *command, bson_iter_t *value) {
                                       "update",        "delete",    "insert"};
   for (bson_iter_init(value, command); bson_iter_next(value);) {
     if (!BSON_ITER_HOLDS_UTF8(value) && !iter_is_number(value)) continue;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
       if (!strcmp(bson_iter_key(value), names[i])) return names[i];
-    }
   }
   return "";
 }
@@ -294,15 +293,14 @@ static void add_timed(struct entries *e, const bson_t *entry) {
   // A rotated log repeats the filter of the server's options, even if that filter was replaced at run time.
   bool is_assumed = filter == FILTER_UNSTATED || (filter == FILTER_NEUTRAL && !e->settings.has_start);
   if (is_assumed && !e->assumes_filter) e->assumes_filter = is_application_operation(t.attr);
-  if (filter == FILTER_NEUTRAL || filter == FILTER_SELECTIVE) {
+  if (filter == FILTER_NEUTRAL || filter == FILTER_SELECTIVE)
     take_timed(e, &t, filter == FILTER_NEUTRAL, filter);
-  } else if (periods_continues(&e->periods, ms)) {
+  else if (periods_continues(&e->periods, ms))
     take_in_period(e, &t, periods_is_fair(&e->periods));
-  } else if (!is_application_operation(t.attr)) {
+  else if (!is_application_operation(t.attr))
     take_timed(e, &t, false, filter);
-  } else { // a higher verbosity of writes adds their statements to the log, but it adds no reads
+  else // a higher verbosity of writes adds their statements to the log, but it adds no reads
     periods_add(&e->periods, entry, ms, !e->periods.threshold_ms || !is_write_statement(t.attr));
-  }
 }
 
 static void start_period(struct entries *e) {

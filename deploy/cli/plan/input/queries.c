@@ -42,9 +42,8 @@ static void free_examples(struct queries *q, const struct collection_queries *c)
 }
 
 void queries_free_examples(struct queries *q) {
-  for (size_t i = 0; i < q->n; i++) {
+  for (size_t i = 0; i < q->n; i++)
     for (int channel = 0; channel < CHANNELS; channel++) free_examples(q, q->collections[i]->records[channel]);
-  }
 }
 
 static void free_queries(void *queries) {
@@ -213,11 +212,10 @@ static void offer_example(struct queries *q, struct query_shape *s, const bson_t
   size_t place = hash_number((uint64_t)s->with_values) % (uint64_t)(s->with_values + 1);
   s->with_values++;
   if (place >= q->max_examples) return;
-  if (s->n_examples < q->max_examples) {
+  if (s->n_examples < q->max_examples)
     ARRAY_PUSH(s->examples, s->n_examples, s->cap, s->examples[place]);
-  } else {
+  else
     free_example(q, s->examples[place]);
-  }
   s->examples[place] = memcpy(object_new(filter->len), bson_get_data(filter), filter->len);
   q->example_bytes += filter->len + EXAMPLE_OVERHEAD;
   while (q->example_bytes > MAX_EXAMPLE_MEMORY) {

@@ -124,21 +124,20 @@ static void take_entry(void *search, const bson_t *entry) {
   struct error_search *s = search;
   struct failure *f = map_gets(s->failures, doc_str(entry, "received", doc_str(entry, "escape", "")));
   int64_t now_ms = clock_mono_ms();
-  if (doc_has(entry, "active")) {
+  if (doc_has(entry, "active"))
     take_activity(s, doc_bool(entry, "active", false), now_ms);
-  } else if (doc_has(entry, "seen")) {
+  else if (doc_has(entry, "seen"))
     (void)operation_of(s, doc_str(entry, "seen", ""), entry);
-  } else if (doc_has(entry, "accepted")) {
+  else if (doc_has(entry, "accepted"))
     take_accepted(s, entry);
-  } else if (doc_has(entry, "failed")) {
+  else if (doc_has(entry, "failed"))
     take_failure(s, entry, now_ms);
-  } else if (doc_has(entry, "uncaught")) {
+  else if (doc_has(entry, "uncaught"))
     take_uncaught(s, entry);
-  } else if (f && doc_has(entry, "received")) {
+  else if (f && doc_has(entry, "received"))
     f->received++;
-  } else if (f) {
+  else if (f)
     take_escape(s, f, entry);
-  }
 }
 
 static bool write_instructions(const struct error_search *s, const struct error_journal *journal) {
