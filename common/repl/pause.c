@@ -44,7 +44,8 @@ static bool drain(struct operation *op, struct repl *r, struct error *err) {
 
 // The first write after a checkpoint begins the WAL anew, which a copy must not meet half way: so that is this one.
 static void keep_log(struct operation *op, struct repl *r) {
-  bson_t *note = ARENA_BCON(op->arena, "micros", BCON_INT64(clock_mono_us()));
+  bson_t *note = arena_bson(op->arena);
+  BSON_APPEND_INT64(note, "micros", clock_mono_us());
   raft_log_defer_checkpoints(r->log, true);
   raft_log_note(r->log, "paused", note, NULL, NULL);
   raft_log_sync(op, r->log);
