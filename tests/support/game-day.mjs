@@ -31,7 +31,8 @@ export async function checkGameDay(uri, play) {
     const sum = field => all.reduce((n, cost) => n + cost[field], 0), errors = own.filter(call => call.error).length;
     // The driver retries an insert, so the service need not see its failure.
     assert.ok(app === 'shipping' ? sum('failed') === errors : sum('failed') >= errors, `the errors of ${app}: ${context}`);
-    assert.ok(sum('waited') + sum('unfinished') <= own.length + sum('failed'), `the waits of ${app}: ${context}`);
+    // The service logs no call below 100 ms, but the report also counts the one that a quick failover has caught.
+    assert.ok(sum('waited') + sum('unfinished') <= own.length + sum('failed') + injected.length, `the waits of ${app}: ${context}`);
     for (const incident of injected) {
       const during = own.filter(call => call.start + call.ms > incident.start && call.start < incident.start + incident.ms);
       const logged = Math.max(0, ...during.map(call => call.ms)), reported = costs(incident)[0]?.longestMs ?? 0;
