@@ -1,4 +1,5 @@
 // Comparing under a collation and the keys made with it must agree on every pair of values.
+#include <dlfcn.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,6 +7,7 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <unicode/ucol.h>
 
 #include "common/base/arena.h"
 #include "common/bson/collation.h"
@@ -120,7 +122,32 @@ static void order(void **state) {
   arena_free(a);
 }
 
+#define EXPANDED_TEXT(macro) BSON_STR(macro)
+
+static int icu_calls;
+
+// This replaces ICU's function. The linker's --wrap is no help, because the symbol contains ICU's version.
+int32_t ucol_getSortKey(const UCollator *coll, const UChar *source, int32_t sourceLength, uint8_t *result,
+                        int32_t resultLength) {
+  typeof(ucol_getSortKey) *real = dlsym(RTLD_NEXT, EXPANDED_TEXT(ucol_getSortKey));
+  icu_calls++;
+  return real(coll, source, sourceLength, result, resultLength);
+}
+
+static void long_key_is_computed_once(void **state) {
+  enum { LONG = 100000 };
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
+  char *text = arena_alloc(a, LONG);
+  for (size_t i = 0; i < LONG; i++) text[i] = "Some words. "[i % 12];
+  icu_calls = 0;
+  collation_append_key(collation(a, specs[0], NULL), text, LONG, &key);
+  assert_true(key.len > LONG);
+  assert_int_equal(icu_calls, 1);
+}
+
 int main(void) {
-  const struct CMUnitTest tests[] = {cmocka_unit_test(keys_agree), cmocka_unit_test(order)};
+  const struct CMUnitTest tests[] = {cmocka_unit_test(keys_agree), cmocka_unit_test(order),
+                                     cmocka_unit_test(long_key_is_computed_once)};
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

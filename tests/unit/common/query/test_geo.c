@@ -6,6 +6,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/geo/plane.h"
+#include "common/geo/sphere.h"
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
 #include "common/query/match/bounds.h"
@@ -201,6 +202,29 @@ static void line_without_length(void **state) {
   }
 }
 
+static int validations;
+
+#define COUNTED_VALIDATION(symbol)                                                                                     \
+  bool __real_##symbol(const void *shape, void *error);                                                                \
+  bool __wrap_##symbol(const void *shape, void *error) {                                                               \
+    validations++;                                                                                                     \
+    return __real_##symbol(shape, error);                                                                              \
+  }
+COUNTED_VALIDATION(_ZNK6S2Loop19FindValidationErrorEP7S2Error)
+COUNTED_VALIDATION(_ZNK9S2Polygon19FindValidationErrorEP7S2Error)
+
+// Each validation indexes all edges without yielding.
+static void one_ring_is_validated_once(void **state) {
+  const struct lnglat square[] = {{0, 0}, {9, 0}, {9, 9}, {0, 9}}, crossed[] = {{0, 0}, {9, 9}, {9, 0}, {0, 9}};
+  struct sphere_shape *s = sphere_shape_new();
+  char why[200];
+  validations = 0;
+  assert_int_equal(sphere_add_polygon(s, &(struct sphere_ring){square, 4}, 1, false, why, sizeof why), SPHERE_FINE);
+  assert_int_equal(validations, 1);
+  assert_int_equal(sphere_add_polygon(s, &(struct sphere_ring){crossed, 4}, 1, false, why, sizeof why), SPHERE_LOOP);
+  sphere_shape_free(s);
+}
+
 int main(void) {
   seed = test_seed();
   const struct CMUnitTest tests[] = {
@@ -208,6 +232,7 @@ int main(void) {
       cmocka_unit_test(rings),
       cmocka_unit_test(no_geometries),
       cmocka_unit_test(line_without_length),
+      cmocka_unit_test(one_ring_is_validated_once),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
