@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
@@ -407,6 +408,8 @@ void page_cache_note_read(const void *data, bool by_scan) {
     p->scanned = true;
     return;
   }
+  // A load can leave more clean pages than the limit. Raising it to them page by page would waste whole scans.
+  if (by_scan) pool.most_clean = MAX(pool.most_clean, MIN(pool.clean, pool.clean_ceiling));
   bool may_grow = pool.most_clean < pool.clean_ceiling;
   if (may_grow && pool.clean + RECENT_READS >= pool.most_clean) pool.most_clean++;
   if (!by_scan) return;

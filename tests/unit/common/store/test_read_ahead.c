@@ -139,6 +139,19 @@ static void the_cache_grows_for_repeated_scans_until_it_is_idle(void **state) {
   assert_true(page_cache_stats().bytes <= 2 * (size_t)MIB);
 }
 
+// The pages of a load stay in the cache when they are clean, so they can far exceed the limit for clean pages.
+static void the_second_scan_after_a_load_fills_the_cache(void **state) {
+  struct fixture *f = *state;
+  page_cache_set_limits(MIB, 32 * (size_t)MIB);
+  run(f->ours, "CREATE TABLE loaded AS SELECT v, padding FROM t LIMIT %d", ROWS / 2);
+  assert_true(page_cache_stats().bytes > 2 * page_cache_stats().clean_limit);
+  page_cache_begin_period(true);
+  for (int i = 0; i < 2; i++) run(f->ours, "%s", SUM);
+  size_t pages_read = page_cache_stats().reads;
+  assert_int_equal(run(f->ours, "%s", SUM), ROWS);
+  assert_in_range(page_cache_stats().reads - pages_read, 0, ROWS / 200);
+}
+
 // Returns the size of the cache in MiB, after it has adapted to the memory and has served repeated scans.
 static size_t size_after_scans(struct fixture *f, int64_t usual_mib, int64_t extra_mib) {
   usual_bytes = usual_mib * MIB;
@@ -257,6 +270,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(a_scan_reads_blocks_of_the_wal_and_of_the_file, setup, teardown),
       cmocka_unit_test_setup_teardown(a_scan_keeps_the_pages_of_other_requests, setup, teardown),
       cmocka_unit_test_setup_teardown(the_cache_grows_for_repeated_scans_until_it_is_idle, setup, teardown),
+      cmocka_unit_test_setup_teardown(the_second_scan_after_a_load_fills_the_cache, setup, teardown),
       cmocka_unit_test_setup_teardown(the_cache_follows_the_spare_memory, setup, teardown),
       cmocka_unit_test_setup_teardown(dirty_pages_are_spilled_if_no_memory_is_spare, setup, teardown),
       cmocka_unit_test_setup_teardown(the_cache_grows_for_single_reads_up_to_its_total_limit, setup, teardown),
