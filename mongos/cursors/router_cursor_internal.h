@@ -70,7 +70,6 @@ struct router_cursors {
   struct router_cursor *existing; // includes the cursors that are not registered
   struct leases *leases;
   int64_t timed_out, opened;
-  struct operation *reaper;
 };
 
 struct shard_stream *cursor_add_stream(struct router_cursor *c); // empty; the caller fills it

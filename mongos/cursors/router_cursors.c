@@ -248,7 +248,7 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   all->by_id = map_new();
   rt->cursor_kills = map_new();
   all->leases = leases_new(rt);
-  all->reaper = operation_start(rt->loop, "clientcursormon", reaper_run, all);
+  (void)operation_start(rt->loop, "clientcursormon", reaper_run, all);
   return all;
 }
 

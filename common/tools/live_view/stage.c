@@ -76,16 +76,15 @@ const char *stage_target(const struct stage *s, const struct daemon_state *d) {
   return stage_is_launched(s, d) ? d->name : d->id;
 }
 
+const bson_t *stage_halt_command(struct arena *a, bool kills, int64_t pause_ms) {
+  return kills ? doc_of_str(a, "_shardletCrash", "now") : ARENA_BCON(a, "_shardletStall", BCON_INT64(pause_ms));
+}
+
 // The member injects the fault itself, which can end the call without a reply.
 static bool halt_directly(struct operation *op, const struct stage *s, bool kills, const struct daemon_state *d,
                           int64_t for_ms, struct error *err) {
-  bson_t *body = arena_bson(op->arena);
-  const bson_t *reply;
+  const bson_t *body = stage_halt_command(op->arena, kills, for_ms), *reply;
   bool sent = false;
-  if (kills)
-    BSON_APPEND_UTF8(body, "_shardletCrash", "now");
-  else
-    BSON_APPEND_INT64(body, "_shardletStall", for_ms);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = for_ms + CALL_MS, .may_have_run = &sent};
   if (s->observer->call(op, s->observer->ctx, d->id, false, &command, &reply, err)) return true;
   if (err->code == ERR_CommandNotFound)

@@ -51,6 +51,8 @@ int64_t stage_outage_ms(struct operation *op, const struct stage *s, const struc
 bool stage_is_launched(const struct stage *s, const struct daemon_state *d);
 // Returns the word that names the member in a fault command.
 const char *stage_target(const struct stage *s, const struct daemon_state *d);
+// Returns the command that makes a daemon crash or stall itself, allocated in `a`. Does not yield.
+const bson_t *stage_halt_command(struct arena *a, bool kills, int64_t pause_ms);
 // Injects a fault that ends after `for_ms`. `options` has further fields of shardletFault, and may be NULL. Without a
 // launcher, a pause returns only when it has ended, and only a container's restart policy ends a kill.
 bool stage_inject(struct operation *op, const struct stage *s, const char *action, const struct daemon_state *d,

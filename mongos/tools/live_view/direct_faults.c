@@ -19,16 +19,11 @@ static bool stop_daemon(struct operation *op, const struct direct_fault *f, stru
   struct discovery_seeds seeds = router_discovery_seeds(op, f->view->rt, true);
   const struct roster *roster = discover_cluster(op, &seeds, err);
   struct daemon_list targets;
-  bson_t *command = arena_bson(op->arena);
   if (!roster || !target_select(roster, f->id, &targets, err)) return false;
   if (targets.n != 1) return error_set(err, ERR_BadValue, "The action must name one member.");
   const struct roster_daemon *d = targets.items[0];
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s.", d->name, d->state);
-  if (!strcmp(f->action, "kill"))
-    BSON_APPEND_UTF8(command, "_shardletCrash", "now");
-  else
-    BSON_APPEND_INT32(command, "_shardletStall", STAGE_OUTAGE_MS);
-  const bson_t *reply;
+  const bson_t *command = stage_halt_command(op->arena, !strcmp(f->action, "kill"), STAGE_OUTAGE_MS), *reply;
   bool sent = false;
   struct remote_command cmd = {
       .db = "admin", .body = command, .timeout_ms = 2L * STAGE_OUTAGE_MS, .may_have_run = &sent};
