@@ -1,4 +1,4 @@
-// The frame of a daemon: from the command line to exit code 0.
+// Runs a daemon, from parsing its command line until it exits.
 #include "common/service/daemon.h"
 
 #include <errno.h>
@@ -44,8 +44,8 @@ struct process {
   uv_signal_t signals[3];
   void *state;
   struct operation *quiescing; // NULL outside of that phase
-  const char *pid_file;        // written by us, to be removed; NULL = none
-  int ready_fd;                // of --fork: the parent waits for a byte; -1
+  const char *pid_file;        // the pid file that this process has written and must remove, or NULL
+  int ready_fd;                // with --fork, the pipe on which the parent waits for a byte; otherwise -1
   bool started, stopping, failed;
   bool got_sigterm, got_sigint;
   char reason[1200];
@@ -71,7 +71,7 @@ static bool write_pid_file(struct process *p, struct error *err) {
   return true;
 }
 
-// The container image's health check takes a file whose process is gone for a daemon that has died.
+// If this file remains after its process has gone, the container image's health check knows that the daemon has died.
 static void write_run_file(struct process *p) {
   const char *prefix = getenv("SHARDLET_RUN_PREFIX");
   if (!prefix) return;
@@ -135,9 +135,11 @@ static void on_signal(uv_signal_t *handle, int number) {
     operation_kill(p->quiescing, ERR_InterruptedAtShutdown);
     return;
   }
-  // Whoever sends SIGINT to end the quiesce phase cannot know whether the phase has just ended by itself.
+  // A user who sends SIGINT to end the quiesce phase cannot know whether it has just ended by itself. The first signal
+  // of each kind therefore does not interrupt the shutdown.
   if (p->stopping && !is_repeated) return;
-  if (p->stopping || !p->started) { // a repeated signal, or nothing to end in order yet
+  // The signal was repeated, or the daemon has not started and needs no clean shutdown.
+  if (p->stopping || !p->started) {
     log_warn("CONTROL", "Exiting immediately", "signal:d", number);
     remove_own_files(p);
     _exit(p->stopping ? 1 : 0);
@@ -156,7 +158,7 @@ static void watch_signals(struct process *p) {
 }
 
 void daemon_shutdown(struct loop *l) {
-  (void)l; // the way a signal takes, so that there is one way to end
+  (void)l; // This function sends SIGTERM to its own process, so that all shutdowns take the same path.
   if (self_restart_is_needed()) {
     if (restarts) return;
     restarts = true;
@@ -165,7 +167,7 @@ void daemon_shutdown(struct loop *l) {
   (void)kill(getpid(), SIGTERM);
 }
 
-enum { EXIT_BAD_OPTIONS = 2, EXIT_NET_ERROR = 48, EXIT_UNCAUGHT = 100 }; // as MongoDB's daemons end
+enum { EXIT_BAD_OPTIONS = 2, EXIT_NET_ERROR = 48, EXIT_UNCAUGHT = 100 }; // MongoDB's exit codes
 
 static int exit_code_of(const struct error *err) {
   switch (err->code) {
@@ -209,10 +211,10 @@ static void run_start(struct operation *op, void *arg) {
   log_start(op->arena, p);
   bool up = p->daemon->start(op, p->loop, p->options, &p->state, &err);
   if (!up || !write_pid_file(p, &err)) {
-    // On standard output the line would stand beside the one that says it on stderr.
+    // Log the error only to a file, because on standard output it would duplicate the message on stderr.
     if (options_has(p->options, "logpath")) log_error("CONTROL", "Cannot start", "error:e", &err);
-    // What a start has begun before it failed goes on in fibers of its own (a member talks to its set): it must not
-    // outlive the failure, and loses no more than by a crash.
+    // A failed start may have left fibers running, for example those with which a member talks to its replica set. Exit
+    // at once, so that they do not outlive the failure. That loses no more than a crash would.
     if (!up) {
       int code = refuse(p->daemon, err.message, exit_code_of(&err));
       (void)fflush(NULL);
@@ -234,8 +236,8 @@ static void run_start(struct operation *op, void *arg) {
   }
 }
 
-// Leaves the terminal. In the child returns the descriptor on which it says that it is ready; the parent ends here with
-// the child's success or failure.
+// Forks and detaches from the terminal. In the child, returns the descriptor on which it must report that it is ready.
+// The parent waits for that report, and exits here with the child's success or failure.
 static int go_to_background(void) {
   int ends[2];
   if (pipe(ends) != 0) return -1;
@@ -258,8 +260,8 @@ static int go_to_background(void) {
   return ends[1];
 }
 
-// Every connection is a descriptor and every open range file three, and many systems begin with 1024 of those that may
-// be had.
+// Raises the limit on file descriptors, whose default is only 1024 on many systems. Each connection needs one
+// descriptor, and each open range file needs three.
 static void allow_descriptors(void) {
   struct rlimit files;
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
@@ -297,8 +299,8 @@ static int run(struct process *p) {
   return 0;
 }
 
-// For --port 0. The socket stays bound, without listening, for as long as the process lives: so nobody else is given
-// the port before this daemon listens on it.
+// Chooses a free port for --port 0. The socket stays bound, without listening, until the process exits, so that no
+// other process gets the port before this daemon listens on it.
 static const char *any_port(struct arena *a) {
   struct sockaddr_in at = {.sin_family = AF_INET};
   socklen_t len = sizeof at;

@@ -1,4 +1,4 @@
-// What every daemon does around its work: options, log, pid file, --fork, signals, orderly end.
+// The life cycle that all daemons share: options, log, pid file, --fork, signals and a clean shutdown.
 #ifndef SHARDLET_SERVICE_DAEMON_H
 #define SHARDLET_SERVICE_DAEMON_H
 
@@ -9,12 +9,12 @@
 struct daemon {
   const char *program, *summary;
   const struct option *own_options;
-  // Called in the loop's first fiber. Sets up everything and returns; false ends the process with err's line on stderr
-  // and in the log, and with MongoDB's exit code: 2 for options, 48 for the address, 100 for the data directory,
-  // else 1.
+  // Sets the daemon up and returns. It is called in the event loop's first fiber. If it fails, the process writes the
+  // error to stderr and to the log, and exits with MongoDB's code: 2 for the options, 48 for the address, 100 for the
+  // data directory, and otherwise 1.
   bool (*start)(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err);
-  // SIGTERM, SIGINT, or daemon_shutdown(): in a fiber; must leave no fiber behind. The process then ends with 0.
-  // If the process receives the same signal again meanwhile, it exits at once with 1.
+  // Stops the daemon after SIGTERM, SIGINT or daemon_shutdown(). It runs in a fiber, and it must end all other fibers.
+  // The process then exits with 0. If it receives the same signal again meanwhile, it exits at once with 1.
   void (*stop)(struct operation *op, void *state);
   // Lets the clients' work finish, or runs quiesce mode, before stop(); NULL if there is no such phase. SIGINT skips it, and a second signal
   // kills its operation.
@@ -22,6 +22,6 @@ struct daemon {
 };
 
 int daemon_main(const struct daemon *d, int argc, char **argv);
-void daemon_shutdown(struct loop *l); // the `shutdown` command
+void daemon_shutdown(struct loop *l); // Begins a clean shutdown, for the `shutdown` command.
 
 #endif

@@ -17,13 +17,13 @@ enum { TIMEOUT_MINUTES = 30, MAX_SESSIONS = 1000000, REFRESH_MS = 5 * 60 * 1000,
 
 struct session {
   int64_t last_use_ms; // monotonic
-  char *user;          // "name@db"; NULL = nobody's
-  bool recorded;       // by this daemon: it is no other daemon that has passed it on
+  char *user;          // "name@db", or NULL if the client has not authenticated
+  bool recorded; // this daemon writes the record, because the session came from a client and not from another daemon
 };
 
 struct logical_sessions {
   struct map *by_id;
-  struct map *ended; // ids whose records are to go; the values mean nothing
+  struct map *ended; // the ids whose records must be deleted; the map's values are unused
   int64_t refresh_ms;
 };
 
@@ -89,7 +89,7 @@ void logical_sessions_expire(struct logical_sessions *s) {
 }
 
 void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]) {
-  // Of the user that nobody is: SHA-256 of "".
+  // The uid of an unauthenticated user is the SHA-256 hash of the empty string.
   static const uint8_t nobody[] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
                                    0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,
                                    0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
@@ -124,10 +124,12 @@ void logical_sessions_append(const struct logical_sessions *s, bson_t *array) {
 // --- config.system.sessions ---
 
 void logical_sessions_remove_record(struct logical_sessions *s, const uint8_t lsid[16]) {
-  if (map_count(s->ended) < MAX_SESSIONS) (void)map_put(s->ended, lsid, sizeof(session_id), s); // else it expires
+  // If the map is full, the record remains until the TTL index removes it.
+  if (map_count(s->ended) < MAX_SESSIONS) (void)map_put(s->ended, lsid, sizeof(session_id), s);
 }
 
-// The sessions whose records are to be written. Only their ids: sessions come and go while that is done.
+// The sessions whose records must be written. It holds only their ids, because sessions can end while the writer
+// yields.
 struct due {
   struct arena *arena;
   int64_t used_since_ms;
@@ -154,7 +156,7 @@ struct writer {
   void *ctx;
 };
 
-// command: from BCON_NEW(), destroyed here.
+// Runs a command from BCON_NEW(), and frees it.
 static bool run(const struct writer *w, bson_t *command, struct error *err) {
   const bson_t *reply;
   bson_t failures, first;
@@ -172,7 +174,7 @@ static void add_delete(const struct writer *w, struct bson_array *statements, co
   bson_array_add(statements, statement);
 }
 
-// $max: another router may have served the session later.
+// The update uses $max, because another router may have recorded a later use of the session.
 static void add_upsert(const struct writer *w, struct bson_array *statements, const uint8_t lsid[16]) {
   const struct session *x = map_get(w->sessions->by_id, lsid, sizeof(session_id));
   if (!x) return;
@@ -199,7 +201,8 @@ static bool write_all(const struct writer *w, const struct due *d, const char *c
   return true;
 }
 
-// Each time: the collection comes with its first record, and may have been dropped since.
+// Creates the TTL index. This is repeated at each refresh, because the collection is created with its first record, and
+// it may have been dropped since.
 static bool ensure_index(const struct writer *w, struct error *err) {
   return run(w,
              BCON_NEW("createIndexes", SESSIONS_COLLECTION, "indexes", "[", "{", "key", "{", "lastUse", BCON_INT32(1),
@@ -207,7 +210,8 @@ static bool ensure_index(const struct writer *w, struct error *err) {
              err);
 }
 
-// Deletes come first: a session may be used again after its end. One that fails is left to the TTL index.
+// Deletes records before it writes any, because a session may be used again after it has ended. A failed delete is not
+// retried, because the TTL index removes the record eventually.
 static bool write_records(const struct writer *w, int64_t used_since_ms, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct logical_sessions *s = w->sessions;

@@ -1,15 +1,16 @@
-// The sessions that this daemon has served lately.
+// The sessions that this daemon has served recently.
 //
-// A session lives for 30 minutes after its last command (refreshSessions is one). While it lives its cursors do.
+// A session expires 30 minutes after its last command, which may be refreshSessions. Its cursors stay open until then.
 //
-// The daemon that a client talks to also records its sessions in config.system.sessions, for $listSessions: a router on
-// the config servers, a member in its own set. Nothing else depends on these records.
+// The daemon that a client talks to also records its sessions in config.system.sessions, for $listSessions. A router
+// writes these records to the config servers, and a member writes them to its own replica set. Nothing else depends on
+// them.
 #ifndef SHARDLET_SERVICE_LOGICAL_SESSIONS_H
 #define SHARDLET_SERVICE_LOGICAL_SESSIONS_H
 
 #include "common/service/parameters/parameters.h"
 
-#define SESSIONS_COLLECTION "system.sessions" // of the database config
+#define SESSIONS_COLLECTION "system.sessions" // in the config database
 
 struct logical_sessions;
 typedef uint8_t session_id[16];
@@ -17,25 +18,30 @@ typedef uint8_t session_id[16];
 struct logical_sessions *logical_sessions_new(struct parameters *p); // adds logicalSessionRefreshMillis
 void logical_sessions_free(struct logical_sessions *s);              // NULL is allowed
 
-// The request has used this session now. err: TooManyLogicalSessions.
+// Records that the request has just used this session. Fails with TooManyLogicalSessions.
 bool logical_sessions_use(struct logical_sessions *s, const struct request *r, const uint8_t lsid[16],
                           struct error *err);
-// Since its last use; INT64_MAX when it has ended.
+// Returns the time since the session's last use, or INT64_MAX if the session has ended.
 int64_t logical_sessions_idle_ms(const struct logical_sessions *s, const uint8_t lsid[16]);
-void logical_sessions_forget(struct logical_sessions *s, const uint8_t lsid[16]); // NULL: all
-void logical_sessions_append(const struct logical_sessions *s, bson_t *array);    // as $listLocalSessions lists them
-void logical_sessions_expire(struct logical_sessions *s);                         // called now and then
+// Forgets a session, or all sessions if `lsid` is NULL.
+void logical_sessions_forget(struct logical_sessions *s, const uint8_t lsid[16]);
+// Appends the sessions in the format of $listLocalSessions.
+void logical_sessions_append(const struct logical_sessions *s, bson_t *array);
+// Forgets the sessions that have expired. Call it periodically.
+void logical_sessions_expire(struct logical_sessions *s);
 
-// The session's record is to go, whoever wrote it: of endSessions.
+// Schedules the deletion of the session's record, even if another daemon wrote it. endSessions calls this function.
 void logical_sessions_remove_record(struct logical_sessions *s, const uint8_t lsid[16]);
-// Runs a command on the database config that has the records; *reply is in the operation's memory.
+// Runs a command on the config database that stores the records. *reply is allocated from the operation's arena.
 typedef bool session_records_call(struct operation *op, void *ctx, const bson_t *command, const bson_t **reply,
                                   struct error *err);
-// Every logicalSessionRefreshMillis writes what has changed, if anything has, until the operation is killed.
+// Writes the changed records, if there are any, every logicalSessionRefreshMillis. Returns when the operation is
+// killed.
 void logical_sessions_keep_records(struct operation *op, struct logical_sessions *s, session_records_call *call,
                                    void *ctx);
 
-bool sessions_only_there(struct error *err); // refuses $listSessions on any other collection; returns false
+// Sets the error for $listSessions on any collection other than config.system.sessions, and returns false.
+bool sessions_only_there(struct error *err);
 
 void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]); // field: {id, uid}
 // Appends startSession's reply.

@@ -1,4 +1,5 @@
-// What monitoring and shells ask of every daemon, where the answer follows from the design or from its connections.
+// Commands that monitoring tools and shells send to every daemon. Their replies are constant, or depend only on the
+// daemon's connections.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -7,13 +8,13 @@
 #include "common/service/process_commands.h"
 #include "common/net/remote/remote_internal.h"
 
-// --- plans are chosen by rule and kept nowhere ---
+// --- the plan cache, which does not exist here ---
 
 static bool plan_cache_clear_run(struct request *r, bson_t *reply, struct error *err) {
   return request_needs_collection(r, err);
 }
 
-// Every daemon takes texts in UTF-8; there are no scripts that could see others.
+// Implements the `features` command, which always reports that scripts use UTF-8.
 static bool features_run(struct request *r, bson_t *reply, struct error *err) {
   bson_oid_t id;
   bson_oid_init(&id, NULL);
@@ -75,16 +76,17 @@ void conn_pool_stats_append(const struct remotes *r, bson_t *reply) {
   bson_t hosts = BSON_INITIALIZER;
   struct pool_sums sums = {.hosts = &hosts};
   map_each(r->pools, add_pool, &sums);
-  BSON_APPEND_INT32(reply, "numClientConnections", 0); // of MongoDB's older kind of pools
+  BSON_APPEND_INT32(reply, "numClientConnections", 0); // counts MongoDB's legacy connection pools
   BSON_APPEND_INT32(reply, "numAScopedConnections", 0);
   append_counts(&sums.total, true, reply);
   BSON_APPEND_DOCUMENT(reply, "hosts", &hosts);
   bson_destroy(&hosts);
 }
 
-// --- getDiagnosticData: of now, nothing is kept ---
+// --- getDiagnosticData, which reports the current state because no history is kept ---
 
-// Without what fails: a member has no replSetGetStatus before it has a set, for one.
+// Appends the reply of a command, and omits it if the command fails. For example, replSetGetStatus fails on a member
+// that belongs to no replica set yet.
 static void append_sample(struct request *r, struct dispatcher *d, const char *name, const char *db, const bson_t *body,
                           bson_t *section) {
   bson_t *answer = arena_bson(r->op->arena), sample;

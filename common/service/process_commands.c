@@ -1,4 +1,4 @@
-// What every daemon says about its process (process_commands.h).
+// The commands that describe a daemon's process. See process_commands.h.
 #include "common/service/process_commands.h"
 
 #include <openssl/crypto.h>
@@ -102,7 +102,7 @@ static bool ping_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// [8, 0, 32, 0] of "8.0.32".
+// Appends the version as an array, such as [8, 0, 32, 0] for "8.0.32".
 static void append_version_array(bson_t *reply) {
   int parts[3] = {0};
   (void)sscanf(shardlet_version, "%d.%d.%d", &parts[0], &parts[1], &parts[2]);
@@ -127,7 +127,8 @@ static bool build_info_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-// The value in the first line of a system's file that begins with `key`, without what stands around it; "" = none.
+// Finds the first line of a system file that begins with `key`, and returns its value without separators or quotes.
+// Returns "" if there is no such line.
 static const char *system_fact(struct arena *a, const char *path, const char *key) {
   FILE *f = fopen(path, "re");
   char line[256];
@@ -182,7 +183,7 @@ static bool whats_my_uri_run(struct request *r, bson_t *reply, struct error *err
   return true;
 }
 
-// argv as the system has it: words with a zero byte after each.
+// Reads argv from /proc/self/cmdline, in which each argument ends with a zero byte.
 void command_line_append(const struct options *o, const char *role, bson_t *reply) {
   FILE *f = fopen("/proc/self/cmdline", "re");
   char *word = NULL;
@@ -226,12 +227,12 @@ struct rotation {
 static void rotate(void *arg) {
   struct rotation *x = arg;
   x->ok = tls_rotate(x->tls, x->err);
-  OPENSSL_thread_stop(); // the pool's threads outlive the library
+  OPENSSL_thread_stop(); // Free OpenSSL's state for this thread now, because the pool's threads outlive the library.
 }
 
 static bool rotate_certificates_run(struct request *r, bson_t *reply, struct error *err) {
   struct rotation x = {loop_security(r->op->loop)->tls, err};
-  if (!x.tls) return true; // as MongoDB
+  if (!x.tls) return true; // MongoDB also succeeds if TLS is off
   op_run_in_pool(r->op, rotate, &x);
   if (x.ok)
     log_info("NETWORK", "Certificate rotation completed successfully", "message:s", doc_str(r->body, "message", NULL));

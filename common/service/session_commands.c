@@ -85,7 +85,8 @@ static bool end_sessions(struct request *r, bson_t *reply, struct error *err) {
   for (size_t i = 0; i < n; i++) {
     forget(r, ids[i]);
     logical_sessions_remove_record(hooks->sessions(r), ids[i]);
-    if (!op_yield_if_due(r->op, err)) return false; // each session takes a search of all cursors
+    // Yield between sessions, because ending each one searches all cursors.
+    if (!op_yield_if_due(r->op, err)) return false;
   }
   return true;
 }

@@ -1,4 +1,4 @@
-// Waiting for a change of what hello says. See topology.h.
+// Waits for a change of the reply of hello. See topology.h.
 #include "common/service/topology.h"
 
 #include "common/bson/doc.h"

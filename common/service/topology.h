@@ -1,7 +1,7 @@
-// topologyVersion: what lets clients wait for a change of a server's hello instead of asking again and again.
+// Implements topologyVersion, which lets clients wait for a change of a server's hello instead of polling.
 //
-// A hello with {topologyVersion, maxAwaitTimeMS} that names the present version is held until it changes or the time
-// has passed. With the exhaust flag the answers go on by themselves (dispatch.c).
+// If a hello has maxAwaitTimeMS and the current topologyVersion, the reply waits until the version changes or the time
+// has passed. With the exhaust flag, further replies follow without new requests (dispatch.c).
 #ifndef SHARDLET_SERVICE_TOPOLOGY_H
 #define SHARDLET_SERVICE_TOPOLOGY_H
 
@@ -14,10 +14,12 @@ struct topology { // zeroed at first
 };
 
 void topology_init(struct topology *t);
-void topology_bump(struct topology *t); // what hello says is another now: wakes who waits
+// Notes that the reply of hello has changed, and wakes the waiting requests.
+void topology_bump(struct topology *t);
 void topology_append(const struct topology *t, bson_t *reply);
-// Waits as the request's fields ask; at once when they are not there. err: 31368 for one field without the other, 14,
-// 2 for values that cannot be; what ends the operation.
+// Waits as the request's topologyVersion and maxAwaitTimeMS ask, and returns at once if both are absent. Fails with the
+// code 31368 if only one is present, with TypeMismatch (14) or BadValue (2) for an invalid value, and with the
+// operation's error if it is killed.
 bool topology_await(struct request *r, struct topology *t, struct error *err);
 
 #endif

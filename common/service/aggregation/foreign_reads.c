@@ -1,4 +1,4 @@
-// Reading other collections by commands of the daemon's own. See foreign_reads.h.
+// Reads other collections with commands that the daemon sends to itself. See foreign_reads.h.
 #include "common/service/aggregation/foreign_reads.h"
 
 #include <stdlib.h>
@@ -17,14 +17,14 @@ struct foreign_reads {
   struct loop *loop;
   void *daemon;
   const char *db;
-  const bson_t *envelope; // the fields that every command of it repeats
+  const bson_t *envelope; // the fields that are appended to each aggregate command
 };
 
 struct foreign_read {
   struct foreign_reads *all;
-  struct arena *arena; // this struct is in it: a bson_t asks for more alignment than malloc() gives
+  struct arena *arena; // holds this struct, because a bson_t needs more alignment than malloc() gives
   char *collection;    // as the reply names it
-  int64_t id;          // the cursor, 0 = there is no more than the batch
+  int64_t id;          // the cursor's id, or 0 if this batch is the last
   struct buf batch;    // the bytes of the reply's array
   bool is_random;
   bson_iter_t at;
@@ -54,8 +54,8 @@ static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error
   return true;
 }
 
-// In a fiber of its own, for a pipeline may read by pipelines that read in turn; with memory of its own, for there may
-// be many.
+// Runs in a separate fiber, because pipelines that read through other pipelines can nest deeply. It also uses a
+// temporary arena, because one operation may make many calls.
 static void run_call(struct operation *op, size_t i, void *ctx) {
   struct call *c = ctx;
   const struct foreign_reads *all = c->read->all;
@@ -105,7 +105,7 @@ static void end_cursor(void *arg) {
   free(e);
 }
 
-// The cursor is ended in a turn of its own: this may be called while the daemon goes through its cursors.
+// Defers the closing of the cursor, because this function may be called while the daemon iterates over its cursors.
 static void end_read(struct foreign_read *f) {
   const struct foreign_reads *all = f->all;
   if (f->id && !*all->o.stopping) {
@@ -175,7 +175,7 @@ static bool is_repeatable(const struct foreign_read *f) {
   return !f->is_random;
 }
 
-// Always one, for other collections may have defaults of their own.
+// Always appends a collation, because the other collection's default collation would otherwise apply.
 static void append_collation(bson_t *to, const bson_t *holder) {
   bson_t collation;
   if (doc_doc(holder, "collation", &collation) && !bson_empty(&collation)) {
@@ -198,7 +198,8 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
   // Under explain, r->body is the explained command, which lacks the read preference.
   if (r->has_read_preference) BSON_APPEND_DOCUMENT(envelope, "$readPreference", &r->read_preference);
   for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
-    if (r->autocommit_given && !strcmp(repeated[i], "readConcern")) continue; // of the first statement alone
+    // Only the first statement of a transaction may have a read concern.
+    if (r->autocommit_given && !strcmp(repeated[i], "readConcern")) continue;
     doc_append_field(envelope, NULL, r->body, repeated[i]);
   }
   append_collation(envelope, o->collated ? o->collated : r->body);

@@ -1,5 +1,5 @@
-// What a pipeline reads of other collections ($lookup...): aggregate commands that the daemon gives itself, so that
-// they are routed, checked and tried again as any client's.
+// Reads other collections for stages such as $lookup. The daemon sends aggregate commands to itself, so that the reads
+// are routed, checked and retried like those of a client.
 #ifndef SHARDLET_SERVICE_FOREIGN_READS_H
 #define SHARDLET_SERVICE_FOREIGN_READS_H
 
@@ -8,18 +8,20 @@
 
 struct foreign_reads_options {
   struct dispatcher *dispatcher;
-  struct operation *const *op; // of the command that uses the pipeline at the time
-  void (*waits)(void *ctx);    // before others get the thread; NULL = nobody has to know
+  struct operation *const *op; // points to the operation that is currently running the pipeline
+  void (*waits)(void *ctx);    // is called before a read lets other fibers run; may be NULL
   void *ctx;
   // Exempts a cursor from expiry, because the pipeline may leave it unread for any time and always ends it. Never yields.
   void (*adopt_cursor)(void *daemon, int64_t id);
-  void (*end_cursor)(void *daemon, int64_t id); // never yields; called in a turn of the loop's own
-  const bool *stopping;                         // the daemon ends, and its cursors with it
-  const bson_t *collated; // the command or another document whose collation the pipeline has; NULL: the command
+  // Closes a cursor. It is called from a deferred callback of the event loop, and it never yields.
+  void (*end_cursor)(void *daemon, int64_t id);
+  const bool *stopping; // true while the daemon shuts down, which closes all of its cursors
+  // The document whose `collation` field applies to the pipeline. If it is NULL, the command's collation applies.
+  const bson_t *collated;
 };
 
-// For the pipeline of the command r, whose session, read preference and read concern its reads share. Lives in `a`, as
-// the pipeline does.
+// Creates the host for the pipeline of the command `r`. Its reads share the command's session, read preference and read
+// concern. The host is allocated from `a`, which must also hold the pipeline.
 const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,
                                               const struct foreign_reads_options *o);
 
@@ -27,7 +29,7 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
 // arena of `host`.
 void foreign_reads_set_snapshot(struct arena *a, const struct pipeline_host *host, uint64_t ts);
 
-// The results of an aggregate command as it is given, by the same means: for `host`'s next() and end().
+// Runs the aggregate command `body` unchanged. Read its results with the host's next(), and release them with end().
 bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
                           struct error *err);
 

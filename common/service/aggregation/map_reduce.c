@@ -12,7 +12,7 @@ struct job {
   const bson_t *command, *scope;
   const char *map, *reduce, *finalize; // finalize may be NULL
   const char *action;                  // "replace", "merge", "reduce"; NULL: inline
-  const char *db, *collection;         // of the output; db NULL: the command's
+  const char *db, *collection;         // the output's namespace; if db is NULL, the command's database is used
   struct bson_array stages;
 };
 
@@ -31,7 +31,8 @@ static bool read_function(struct job *j, const char *name, const char **out, str
 
 static bool read_out_field(struct job *j, const char *name, const bson_value_t *v, struct error *err) {
   bool action = !j->action && string_in_list(name, (const char *[]){"replace", "merge", "reduce", NULL});
-  if (string_in_list(name, (const char *[]){"sharded", "nonAtomic", NULL})) // from when there was a choice
+  // These obsolete options are accepted only with the value true.
+  if (string_in_list(name, (const char *[]){"sharded", "nonAtomic", NULL}))
     return (v->value_type == BSON_TYPE_BOOL && v->value.v_bool) ||
            error_set(err, ERR_BadValue, "'out.%s' can only be true", name);
   if (!action && strcmp(name, "db") != 0) return error_set(err, ERR_BadValue, "'out' cannot have '%s' here", name);
@@ -83,7 +84,7 @@ static bool read_job(struct job *j, const char *db, struct error *err) {
 
 #define CODE(j, function) BCON_CODEWSCOPE((j)->function, (bson_t *)(j)->scope)
 
-// Takes the stage.
+// Appends the stage and frees it.
 static void add(struct bson_array *stages, bson_t *stage) {
   bson_array_add(stages, stage);
   bson_destroy(stage);
@@ -130,7 +131,7 @@ static void add_stages(struct job *j, const char *db) {
   add_finalize(j, &j->stages);
   if (j->action)
     add_output(j, db);
-  else // one document: there is no cursor for more
+  else // Inline results are returned in one document, because the reply of mapReduce has no cursor.
     add(&j->stages, BCON_NEW("$group", "{", "_id", BCON_NULL, "results", "{", "$push", "$$ROOT", "}", "}"));
 }
 

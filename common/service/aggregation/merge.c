@@ -1,4 +1,4 @@
-// $merge: a statement for each document.
+// Implements $merge, which sends one write statement for each document.
 #include <string.h>
 
 #include "common/bson/collation.h"
@@ -14,13 +14,13 @@ struct merge {
   struct pipeline_output *o;
   const char **on;
   size_t n_on;
-  bool by_id; // _id is one of them
+  bool by_id; // the `on` fields include _id
   struct target_state original;
   bool needs_index;                  // only a unique index makes the `on` fields identify a document
   const struct collation *collation; // of that index; as in MongoDB, the updates use the target's default
 };
 
-// --- by what a document is found ---
+// --- the fields that identify a document ---
 
 static bool is_on(const char *const *on, size_t n_on, const char *path) {
   for (size_t i = 0; i < n_on; i++) {
@@ -29,8 +29,8 @@ static bool is_on(const char *const *on, size_t n_on, const char *path) {
   return false;
 }
 
-// Whether an index makes the fields unique: all of them and no other. A sparse index qualifies, because
-// the fields cannot be missing.
+// Returns true if the index is unique on exactly the `on` fields. A sparse index qualifies, because the fields cannot
+// be missing.
 static bool makes_unique(const struct pipeline_output *o, const struct collation *c, const bson_t *index) {
   const struct collation *own;
   bson_t key;
@@ -73,7 +73,7 @@ static bool choose_index(struct merge *m, struct error *err) {
   return (only_id && !m->original.exists && (!requested || !m->collation)) || not_unique(m, err);
 }
 
-// Without `on` it is _id, and the shard key of a collection that has one.
+// Chooses the fields that identify a document. If the stage has no `on`, they are _id and the target's shard key.
 static bool find_fields(struct merge *m, struct error *err) {
   struct pipeline_output *o = m->o;
   const bson_t *key = m->original.shard_key;

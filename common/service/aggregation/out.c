@@ -1,4 +1,4 @@
-// $out: the documents are collected in a collection of their own, which takes the target's place when all are there.
+// Implements $out. It writes the documents to a temporary collection, which replaces the target when it is complete.
 #include <stdlib.h>
 #include <string.h>
 
@@ -105,7 +105,7 @@ static bool take_place(const struct replacement *x, struct error *err) {
   return output_change(o, "admin", body, &reply, err);
 }
 
-// --- when it fails ---
+// --- cleanup after a failure ---
 
 struct drop {
   const struct pipeline_writer *by;
@@ -113,7 +113,7 @@ struct drop {
   char *db, *name;
 };
 
-// Runs the command, and repeats it while the outage lasts that may have ended the aggregation.
+// Runs the command, and retries it during an outage, because the same outage may have ended the aggregation.
 static void run_when_available(struct operation *op, const struct drop *d, const bson_t *body) {
   const bson_t *reply;
   struct error err;
@@ -123,7 +123,7 @@ static void run_when_available(struct operation *op, const struct drop *d, const
   }
 }
 
-// In an operation of its own: the one that failed may have been ended.
+// Drops the temporary collection. It runs in a new operation, because the failed operation may have been killed.
 static void drop_run(struct operation *op, void *arg) {
   struct drop *d = arg;
   bson_t *body = arena_bson(op->arena);

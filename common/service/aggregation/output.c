@@ -26,7 +26,7 @@ bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n
   return true;
 }
 
-// A command in the request's session. *reply is in op->arena.
+// Runs a command in the request's session. *reply is allocated from op->arena.
 static bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply,
                            struct error *err) {
   doc_append_field(body, NULL, o->r->body, "lsid");

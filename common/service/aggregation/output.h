@@ -1,10 +1,10 @@
-// What $merge and $out share: reading what is to be written, and the commands that write it.
+// The code that $merge and $out share. It reads the pipeline's results and runs the commands that write them.
 #ifndef SHARDLET_SERVICE_OUTPUT_H
 #define SHARDLET_SERVICE_OUTPUT_H
 
 #include "common/service/aggregation/writer.h"
 
-// The documents that are to be written, and where.
+// The source of the documents, and the collection to which they are written.
 struct pipeline_output {
   struct request *r;
   const struct writing_stage *w;
@@ -15,15 +15,15 @@ struct pipeline_output {
   bson_t *concern_error; // the first writeConcernError of a write, empty = none
 };
 
-// merge.c, out.c
+// These functions run $merge (merge.c) and $out (out.c).
 bool output_merge(struct pipeline_output *o, struct error *err);
 bool output_replace(struct pipeline_output *o, struct error *err);
 
-// Gives the next documents, copied into op->arena: as many as go into one command; *n is 0 at the end.
+// Reads as many documents as fit into one command, and copies them into op->arena. Sets *n to 0 at the end.
 bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n, struct error *err);
 // Runs a DDL command that prepares the output. Only the time limit of the client's write concern applies to it.
 bool output_define(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err);
-// The same with the request's write concern.
+// Runs a command with the request's write concern.
 bool output_change(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err);
 // Runs a write of documents like output_change(), and fails with its first write error. If `uuid` is not NULL, the write
 // fails with CollectionUUIDMismatch instead of creating or changing any other collection.
@@ -32,7 +32,7 @@ bool output_write(struct pipeline_output *o, const uint8_t *uuid, bson_t *body, 
 // Runs {insert: collection, documents: docs} with output_write().
 bool output_insert(struct pipeline_output *o, const char *collection, const uint8_t *uuid, const bson_t *const *docs,
                    size_t n, struct error *err);
-// The documents of a cursor that has them all in its first batch (listIndexes...), as an array.
+// Runs a command such as listIndexes, and returns its first batch as an array. All results must fit into that batch.
 bool output_list(struct pipeline_output *o, const char *db, bson_t *body, bson_t *array, struct error *err);
 
 #endif

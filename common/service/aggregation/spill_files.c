@@ -23,15 +23,15 @@ static const char *const MEMORY_PARAMETERS[SPILL_KINDS] = {
 };
 
 struct spill_files {
-  struct spill_disk disk; // first: its functions find the rest by it
+  struct spill_disk disk; // must be the first member, because its functions cast it to this struct
   struct loop *loop;
   const char *directory;
   struct spill_options options;
   bool by_default;
-  int64_t reserve; // bytes that are left free: a query must not take the room that the log needs
+  int64_t reserve; // the bytes to leave free on the disk, so that a query cannot take the space that the log needs
 };
 
-// --- in the pool ---
+// --- jobs for the thread pool ---
 
 struct job {
   const struct spill_transfer *transfer;
@@ -43,7 +43,8 @@ struct job {
 static int open_nameless(const char *directory) {
   int file = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
   if (file >= 0) return file;
-  char path[PATH_MAX]; // not every file system can do that
+  // Not every file system supports O_TMPFILE, so create a named file and unlink it.
+  char path[PATH_MAX];
   (void)snprintf(path, sizeof path, "%s/spill-XXXXXX", directory);
   file = mkostemp(path, O_CLOEXEC);
   if (file >= 0) (void)unlink(path);
@@ -96,16 +97,17 @@ static void closed(uv_fs_t *request) {
   free(request);
 }
 
-// Giving a large file's blocks back takes long.
+// Closes the file in the thread pool, because freeing the blocks of a large file is slow.
 static void close_file(const struct spill_disk *d, int file) {
   const struct spill_files *f = (const struct spill_files *)d;
-  (void)uv_fs_close(loop_uv(f->loop), object_new(sizeof(uv_fs_t)), file, closed); // fails only without a request
+  // uv_fs_close() fails only if its request argument is NULL.
+  (void)uv_fs_close(loop_uv(f->loop), object_new(sizeof(uv_fs_t)), file, closed);
 }
 
 struct spill_files *spill_files_new(struct arena *a, struct loop *l, const char *directory, struct parameters *p) {
   enum { RESERVE = 500 << 20 };
   if (!directory) directory = getenv("TMPDIR");
-  if (!directory || !*directory) directory = "/var/tmp"; // /tmp is often memory
+  if (!directory || !*directory) directory = "/var/tmp"; // /tmp is often kept in memory
   struct spill_files *f = arena_alloc(a, sizeof *f);
   *f = (struct spill_files){
       {transfer, close_file}, l, arena_strdup(a, directory), .by_default = true, .reserve = RESERVE};

@@ -10,11 +10,12 @@
 
 struct spill_files;
 
-// Lives in `a`, which outlives every query. directory NULL: $TMPDIR, else /var/tmp.
+// Allocates the result from `a`, which must outlive every query. If `directory` is NULL, the files are created in
+// $TMPDIR, or else in /var/tmp.
 struct spill_files *spill_files_new(struct arena *a, struct loop *l, const char *directory, struct parameters *p);
-// What a command may do, by its allowDiskUse.
+// Returns the options for spilling that apply to a command, according to its allowDiskUse.
 struct spill_options spill_files_for(const struct spill_files *f, const bson_t *command);
-// The limits of memory, for explain's serverParameters.
+// Appends the memory limits, for the serverParameters section of explain.
 void spill_files_describe(const struct spill_files *f, bson_t *out);
 
 #endif

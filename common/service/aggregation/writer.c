@@ -8,7 +8,7 @@
 #include "common/service/aggregation/output.h"
 #include "common/service/requests/concern_error.h"
 
-// The client's command without its last stage.
+// Returns the client's command without the last stage of its pipeline.
 static const bson_t *reading_part(const struct request *r) {
   bson_t *body = arena_bson(r->op->arena), stages, list;
   bson_copy_to_excluding_noinit(r->body, body, "pipeline", "cursor", "writeConcern", "bypassDocumentValidation",

@@ -1,4 +1,4 @@
-// The account of what idle cursors hold.
+// Counts the memory that idle cursors hold.
 #include "common/service/cursors/cursor_memory.h"
 
 #include "common/base/memory.h"

@@ -1,7 +1,8 @@
-// What a daemon's cursors hold between their batches: sorted documents, groups, the shards' batches.
+// Limits the memory that a daemon's cursors hold between their batches, such as sorted documents, groups and the
+// batches of shards.
 //
-// Together they have a limit. A cursor that would pass it fails; one that holds little never does, nor one that holds
-// hardly more than it did.
+// A cursor fails if it would raise the total above the limit. A cursor that has grown only slightly since its last
+// batch never fails, and neither does a small one.
 #ifndef SHARDLET_SERVICE_CURSOR_MEMORY_H
 #define SHARDLET_SERVICE_CURSOR_MEMORY_H
 
@@ -14,7 +15,8 @@ struct cursor_memory {
 
 // Declares idleCursorMemoryLimitMB and commandMemoryLimitMB, whose defaults depend on the memory of the process.
 void cursor_memory_init(struct cursor_memory *m, struct parameters *p);
-// A cursor goes to rest with so much. *booked is the cursor's, 0 at first. err ExceededMemoryLimit: it has to end.
+// Records that a cursor becomes idle and holds `bytes`. *booked is the amount already recorded for this cursor, which
+// is 0 at first. Fails with ExceededMemoryLimit, and the caller must then close the cursor.
 bool cursor_memory_book(struct cursor_memory *m, size_t *booked, size_t bytes, struct error *err);
 void cursor_memory_release(struct cursor_memory *m, size_t booked);
 

@@ -1,5 +1,5 @@
-// maxTimeMS of a cursor: the time that the command which opened it and all its getMores may take together. The time in
-// which the client thinks does not count.
+// Enforces the maxTimeMS of a cursor, which limits the total time of the command that opened it and all of its
+// getMores. The time between these commands does not count.
 #ifndef SHARDLET_SERVICE_CURSOR_TIME_H
 #define SHARDLET_SERVICE_CURSOR_TIME_H
 
@@ -11,12 +11,15 @@ struct cursor_time {
   int64_t since_ms; // loop time when the present command began to use it
 };
 
-void cursor_time_begin(struct cursor_time *t, const struct request *r); // in the command that opens the cursor
-bool cursor_refuse_time(struct error *err); // maxTimeMS in a getMore of a cursor that does not await data; false
-// Until when (loop time) a getMore of a cursor that awaits data sleeps for it: maxTimeMS, else a second.
+// Starts the clock. Call it in the command that opens the cursor.
+void cursor_time_begin(struct cursor_time *t, const struct request *r);
+// Sets the error for maxTimeMS in a getMore of a cursor without awaitData, and returns false.
+bool cursor_refuse_time(struct error *err);
+// Returns the loop time until which a getMore of an awaitData cursor waits for data. The wait lasts for the request's
+// maxTimeMS, or else for one second.
 int64_t cursor_awaits_until(const struct request *r);
 void cursor_time_rest(struct cursor_time *t, const struct loop *l);
-void cursor_time_resume(struct cursor_time *t,
-                        struct operation *op); // a getMore: ends it with MaxTimeMSExpired in time
+// Restarts the clock for a getMore, which fails with MaxTimeMSExpired when the cursor's remaining time is used up.
+void cursor_time_resume(struct cursor_time *t, struct operation *op);
 
 #endif

@@ -7,9 +7,9 @@
 
 // Records the times for a primary that has exited, and for one that has fallen silent.
 void election_times_note(int64_t exit_ms, int64_t silence_ms);
-// Appends them to a reply of _shardletFaults, unless this process is not a member.
+// Appends both times to a reply of _shardletFaults, unless this process is not a member.
 void election_times_append(bson_t *faults);
-// Returns one of them from such a reply, or 0 if it is missing.
+// Reads one of the two times from such a reply. Returns 0 if it is missing.
 int64_t election_times_read(const bson_t *faults, bool exited);
 
 #endif

@@ -80,8 +80,8 @@ static bool strikes(enum fail_point point, const bson_t *data, const struct requ
          names_namespace(data, r) && fires(point);
 }
 
-// A conflict that is said to end a commit: nothing was committed, so all of the transaction may be tried again. Of a
-// real one that is not sure (transaction_error_label()).
+// Returns true if the fail point injects a conflict into a commit or an abort. Nothing was committed, so the driver may
+// retry the whole transaction. After a real conflict, that is not certain (see transaction_error_label()).
 static bool undoes_commit(const struct request *r, int32_t code) {
   static const struct command statement = {.flags = CMD_TRANSACTION};
   return r->command->flags & CMD_ENDS_TRANSACTION && !error_is_retriable(code) &&

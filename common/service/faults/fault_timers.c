@@ -10,8 +10,8 @@ struct timer {
   struct fault_key key;
   struct operation *op;
   fault_expiry *expire;
-  int64_t due_ms;     // of clock_mono_ms()
-  int64_t ends_at_ms; // of clock_wall_ms()
+  int64_t due_ms;     // on the clock of clock_mono_ms()
+  int64_t ends_at_ms; // on the clock of clock_wall_ms()
   struct timer *next;
 };
 

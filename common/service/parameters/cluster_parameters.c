@@ -14,7 +14,7 @@ static bool unknown_field(const bson_iter_t *it, struct error *err) {
                    bson_iter_key(it));
 }
 
-// Each checks a value that is given and appends it in full; of an empty one, the default.
+// Each take_ function validates a given value and appends it with all of its fields. An empty value yields the default.
 
 static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
   for (bson_iter_t it = doc_iter(given); bson_iter_next(&it);) {
@@ -65,7 +65,7 @@ static const bson_t *document_of(struct arena *a, const struct cluster_parameter
   return p->take(given, doc, err) ? doc : NULL;
 }
 
-// name NULL: it was given as something else than a string.
+// `name` is NULL if the client has passed a value that is not a string.
 static bool append_parameter(struct dispatcher *d, struct operation *op, const char *name, struct bson_array *list,
                              struct error *err) {
   if (!name) return error_set(err, ERR_TypeMismatch, "getClusterParameter takes a string or an array of them");

@@ -7,8 +7,9 @@
 #include "common/base/error.h"
 
 bool log_parameter_is(const char *name);
-void log_parameter_append(bson_t *to, const char *field, const char *name); // its value, as `field`
-// err TypeMismatch, BadValue: a component that there is not here.
+// Appends the value of the parameter `name` as `field`.
+void log_parameter_append(bson_t *to, const char *field, const char *name);
+// Sets the parameter. Fails with TypeMismatch or BadValue, for example if a component is unknown.
 bool log_parameter_set(const char *name, const bson_value_t *v, struct error *err);
 
 // Sets logComponentVerbosity from a document in JSON, whose field names need no quotes.

@@ -206,7 +206,7 @@ static void add_tunables(struct parameters *p) {
 
 static bool uses_system_authorities;
 
-// The system's authorities vouch for anybody, so trusting them is never the default.
+// The system's certificate authorities issue certificates to anybody, so they are never trusted by default.
 static bool check_authorities(const struct options *o, struct error *err) {
   bool has_file = options_has(o, "tlsCAFile");
   if (!strcmp(options_string(o, "tlsMode", "disabled"), "disabled") || has_file != uses_system_authorities) return true;

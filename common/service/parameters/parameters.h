@@ -5,12 +5,12 @@
 #include "common/base/options.h"
 #include "common/service/requests/command.h"
 
-struct parameters { // all zero: none yet
+struct parameters { // a zeroed struct has no parameters
   struct map *by_name;
 };
 
-// Declares one, before the process listens; what the value is at that moment is the default. It stays where it is, and
-// is changed by the functions below. settable false: only at start.
+// Declares a parameter. Call it before the process listens. The current *value is the default. The variable must stay
+// at its address, because the functions below change it. If `settable` is false, it can be set only at startup.
 void parameters_add_int(struct parameters *p, const char *name, int64_t *value, int64_t min, int64_t max,
                         bool settable);
 void parameters_add_bool(struct parameters *p, const char *name, bool *value, bool settable);
@@ -23,16 +23,17 @@ struct name_set {
 void parameters_add_names(struct parameters *p, const char *name, struct name_set *value);
 bool name_set_has(const struct name_set *set, const char *name);
 
-// cursorTimeoutMillis, which every daemon has: ten minutes, as MongoDB's.
+// Declares cursorTimeoutMillis, which every daemon has. Its default is ten minutes, as in MongoDB.
 void parameters_add_cursor_timeout(struct parameters *p, int64_t *value);
 void parameters_add_slow_step(struct parameters *p); // slowStepThresholdMS (common/net/loop/steps.h)
 void parameters_free(struct parameters *p);
 
-// Every --setParameter name=value of the command line. err BadValue: names it and what is wrong with it.
+// Applies each --setParameter name=value of the command line. Fails with BadValue, naming the parameter and its
+// problem.
 // With --checkParameters, prints the assignments whose parameters this process has and exits with 0.
 bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err);
 
-// The commands.
+// These functions implement getParameter and setParameter.
 bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
 bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
 

@@ -4,7 +4,7 @@
 #include "common/bson/doc.h"
 #include "common/service/profiling/secrets.h"
 
-enum { CLIENT_BYTES = 1024 }; // drivers keep below 512
+enum { CLIENT_BYTES = 1024 }; // the metadata of drivers is smaller than 512 bytes
 
 void client_note(const struct request *r, const char *router) {
   bson_t said;
@@ -43,7 +43,7 @@ bool client_metadata(const struct request *r, bson_t *view) {
   bson_iter_t it;
   if (doc_get(r->originating ? r->originating : r->body, "$client", &it)) {
     if (!passed_on(&it, view)) return false;
-    if (!bson_empty(view)) return true; // otherwise it is only a mark
+    if (!bson_empty(view)) return true; // an empty $client is only the mark of client_append_mark()
   }
   const bson_t *own = r->conn ? connection_client(r->conn) : NULL;
   if (own) doc_view(view, bson_get_data(own), own->len);
@@ -71,7 +71,7 @@ bool client_is_local(const struct request *r, struct sockaddr_storage *address) 
          ntohl(((struct sockaddr_in *)address)->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
 }
 
-// As bytes, which a shard validates only when somebody asks for them.
+// Sends the metadata as binary data, so that a shard validates it only when it is needed.
 void client_pass_on(const struct request *r, bson_t *body) {
   const bson_t *client = r->conn ? connection_client(r->conn) : NULL;
   if (client && !doc_has(body, "$client"))

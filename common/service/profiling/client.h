@@ -1,15 +1,18 @@
-// Who has sent a command: what drivers say of themselves in their first hello. A router passes it on as $client, so
-// that a shard's log, profiler and currentOp name the application, too.
+// The client metadata that a driver sends in its first hello. A router forwards it as $client, so that a shard's log,
+// profiler and currentOp also name the application.
 #ifndef SHARDLET_SERVICE_CLIENT_H
 #define SHARDLET_SERVICE_CLIENT_H
 
 #include "common/service/requests/command.h"
 
-// Keeps it, if this is such a hello. router: this process's host:port if it is one, else NULL.
+// Stores the metadata in the connection if the request is such a hello. `router` is this process's host:port on a
+// router, and otherwise NULL.
 void client_note(const struct request *r, const char *router);
-bool client_metadata(const struct request *r, bson_t *view); // false: not known
-const char *client_application(const struct request *r);     // the appName of its connection string; NULL = none
-void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
+bool client_metadata(const struct request *r, bson_t *view); // Returns false if the client has sent no metadata.
+// Returns the appName of the client's connection string, or NULL if it has none.
+const char *client_application(const struct request *r);
+// Appends the metadata as $client to a command for a shard.
+void client_pass_on(const struct request *r, bson_t *body);
 // Returns whether the client is this daemon, or says that it is another one. Anybody can say so, so it must grant nothing.
 bool client_is_daemon(const struct request *r);
 // Returns whether the client has connected from a loopback address. Sets *address to that address.
@@ -21,7 +24,8 @@ void client_append_mark(bson_t *body, const struct request *r);
 // The program `shardlet` marks its commands with this comment instead, because access control denies it $client.
 #define CLIENT_MARK_COMMENT "shardlet as a client"
 bool client_has_mark(const struct request *r);
-// Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).
+// These functions append a command, or one of its fields, for display. They show $client as a document and redact
+// secrets (secrets.h).
 void client_show_command(bson_t *to, const char *name, const bson_t *command);
 void client_show_field(bson_t *to, const bson_iter_t *field, bool carried);
 

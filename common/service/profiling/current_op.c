@@ -106,7 +106,7 @@ void current_op_append(struct loop *l, const char *host, bool internal,
   *n = listing.rows.n;
 }
 
-// {currentOp: 1, secs_running: {$gt: 3}}: fields that are no options are a filter.
+// Returns the filter that consists of all fields that are not options, as in {currentOp: 1, secs_running: {$gt: 3}}.
 static const struct match *filter_of(struct request *r, struct error *err) {
   bson_t *filter = arena_bson(r->op->arena);
   bson_iter_t it = doc_iter(r->body);

@@ -39,7 +39,8 @@ void profile_begin(struct profile *p, const struct command *c) {
   p->families[family_of(c)].running++;
 }
 
-// What a command has run in its own process ($lookup, a view) is part of its effort.
+// Adds the request's effort to the totals. A nested command, such as that of a $lookup or a view, counts toward the
+// command that ran it.
 static void count_effort(struct profile *p, const struct request *r) {
   struct effort *outer = operation_effort(r->op), *to = outer ? outer : &p->effort;
   to->keys += r->effort.keys;
@@ -55,7 +56,8 @@ void profile_end(struct profile *p, const struct request *r, int64_t micros, con
   p->families[f].running--;
   p->families[f].ops++;
   p->families[f].micros += micros;
-  if (r->autocommit_given && r->conn) { // the time of all its commands, counted as one at its end
+  // A transaction accumulates the time of all its commands, and counts as one operation when it ends.
+  if (r->autocommit_given && r->conn) {
     p->families[FAMILY_TRANSACTION].micros += micros;
     p->families[FAMILY_TRANSACTION].ops +=
         (r->command->flags & (CMD_ENDS_TRANSACTION | CMD_INTERNAL)) == CMD_ENDS_TRANSACTION;
@@ -112,7 +114,7 @@ void profile_log(const struct profile *p, const struct request *r, int64_t micro
   report_command(r, micros, reply, err, &report);
   if (filtered) slow = profiled_matches(db, &report);
   if (slow || verbose) report_log(r, &report);
-  // Who follows system.profile would be told of that without end.
+  // Do not profile a getMore on system.profile. A cursor that tails it would otherwise read its own reports forever.
   bool follows = !strcmp(doc_str(r->body, "collection", ""), PROFILE_COLLECTION);
   if (!follows && (level == PROFILE_ALL || (level == PROFILE_SLOW && slow))) profiled_add(db, &report);
   bson_destroy(&report);
@@ -163,7 +165,7 @@ bool profile_set(struct profile *p, const struct request *r, bson_t *reply, stru
   BSON_APPEND_INT32(reply, "slowms", (int32_t)p->slow_ms);
   BSON_APPEND_DOUBLE(reply, "sampleRate", p->sample_rate);
   if (was && was->filter) profiled_append_filter(was, reply);
-  if (!(level >= PROFILE_OFF && level <= PROFILE_ALL)) return true; // asks only
+  if (!(level >= PROFILE_OFF && level <= PROFILE_ALL)) return true; // any other level only queries the settings
   if (!set_filter(p, r, err)) return false;
   if (was || level != PROFILE_OFF) profiled_set_level(profiler_get(p->profiler, r->db), (int)level);
   p->slow_ms = (int64_t)slow_ms;
@@ -225,7 +227,7 @@ void profile_append_status(const struct profile *p, bson_t *reply) {
   for (size_t i = 0; i < sizeof never / sizeof *never; i++) BSON_APPEND_INT32(&doc, never[i], 0);
   doc_append_num(&doc, "user", p->failed);
   bson_append_document_end(reply, &doc);
-  // There is no lock that all commands take, so nobody waits for it.
+  // There is no global lock, so its queue is always empty.
   BSON_APPEND_DOCUMENT_BEGIN(reply, "globalLock", &doc);
   BSON_APPEND_INT64(&doc, "totalTime", clock_mono_us() - p->since_us);
   append_clients("currentQueue", 0, 0, &doc);

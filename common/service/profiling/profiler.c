@@ -94,7 +94,7 @@ bool profiled_matches(struct profiled *d, const bson_t *report) {
   struct error ignored = {0};
   d->filter->budget.left = FILTER_WORK;
   bool matches = match_doc(d->filter->match, report);
-  // One that has failed once would match nothing any more.
+  // Parse the filter again after a failure, because a matcher that has failed once matches nothing afterwards.
   if (!match_ok(d->filter->match, NULL)) (void)profiled_set_filter(d, d->filter->given, &ignored);
   return matches;
 }

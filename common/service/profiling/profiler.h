@@ -11,31 +11,34 @@
 #define PROFILE_COLLECTION "system.profile"
 
 enum { PROFILE_OFF, PROFILE_SLOW, PROFILE_ALL };
-enum { PROFILE_BYTES = 1 << 20, PROFILE_MOST_BYTES = 64 << 20 }; // of a system.profile
+enum { PROFILE_BYTES = 1 << 20, PROFILE_MOST_BYTES = 64 << 20 }; // default and maximum size of system.profile
 
 struct profiled { // one database
   int level;
-  struct profile_filter *filter;  // says what is slow, instead of slowms and sampleRate; NULL = none
-  int64_t most_bytes, most_count; // most_bytes 0: there is no system.profile; most_count 0: any number
+  struct profile_filter *filter; // selects the slow commands in place of slowms and sampleRate; may be NULL
+  // The limits of system.profile. If most_bytes is 0, the collection does not exist. If most_count is 0, the number of
+  // documents is unlimited.
+  int64_t most_bytes, most_count;
   int64_t bytes;
-  uint64_t first, end;   // documents are numbered as they come: [first, end) are there
-  struct map *documents; // internal
+  uint64_t first, end;   // documents are numbered in order of arrival, and those in [first, end) are stored
+  struct map *documents; // private to profiler.c
 };
 
 struct profiler *profiler_new(void);
 void profiler_free(struct profiler *p);
-struct profiled *profiler_find(const struct profiler *p, const char *db); // NULL: nothing was ever set for it
+// Returns NULL if nothing was ever set for the database.
+struct profiled *profiler_find(const struct profiler *p, const char *db);
 struct profiled *profiler_get(struct profiler *p, const char *db);
-void profiler_forget(struct profiler *p, const char *db); // it was dropped
+void profiler_forget(struct profiler *p, const char *db); // Call it when the database is dropped.
 
-void profiled_set_level(struct profiled *d, int level); // makes system.profile if that needs it
-bool profiled_set_filter(struct profiled *d, const bson_t *filter, struct error *err); // NULL: none
-void profiled_append_filter(const struct profiled *d, bson_t *reply);                  // of one that has a filter
+void profiled_set_level(struct profiled *d, int level); // Also creates system.profile, unless the level is off.
+bool profiled_set_filter(struct profiled *d, const bson_t *filter, struct error *err); // A NULL filter removes it.
+void profiled_append_filter(const struct profiled *d, bson_t *reply); // The database must have a filter.
 // A filter that fails, or takes more than about a millisecond, does not match.
 bool profiled_matches(struct profiled *d, const bson_t *report);
 
-void profiled_add(struct profiled *d, const bson_t *report);                // the oldest make room
-const bson_t *profiled_document(const struct profiled *d, uint64_t number); // NULL: not there
-void profiled_drop(struct profiled *d);                                     // its system.profile
+void profiled_add(struct profiled *d, const bson_t *report);                // Evicts the oldest documents to make room.
+const bson_t *profiled_document(const struct profiled *d, uint64_t number); // Returns NULL if it is not stored.
+void profiled_drop(struct profiled *d);                                     // Drops the database's system.profile.
 
 #endif

@@ -20,7 +20,8 @@ static bool counts_all(const struct request *r) {
   return !strcmp(r->command->name, "count") && (!doc_doc(r->body, "query", &filter) || bson_empty(&filter));
 }
 
-// The plan of an explained command is noted with a request for that command.
+// Returns true during an explain with the verbosity queryPlanner. `r` describes the explained command, so the explain
+// itself must be found through the operation.
 static bool only_plans(const struct request *r) {
   const struct request *sent = operation_command(r->op).request;
   return sent && !strcmp(sent->command->name, "explain") &&

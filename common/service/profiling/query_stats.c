@@ -20,16 +20,18 @@
 
 enum {
   STORE_BYTES = 8 << 20,
-  COMMAND_BYTES = 256 << 10, // a larger one would keep others waiting for its shape
+  // Larger commands are not counted, because computing their shape would block the event loop.
+  COMMAND_BYTES = 256 << 10,
   KEY_BYTES = 32 << 10,
-  OPEN_CURSORS = 4096, // of more, the oldest counts as it is: its client may have left it
+  // Beyond this number, the oldest open cursor is counted as finished, because its client may have abandoned it.
+  OPEN_CURSORS = 4096,
   HASH = SHA256_DIGEST_LENGTH,
 };
 
 enum measure { TOTAL_MICROS, FIRST_MICROS, RETURNED, KEYS, DOCS, MEASURES };
 
 struct execution {
-  uint8_t hash[HASH]; // of its key
+  uint8_t hash[HASH]; // the hash of the query's key (see key_of())
   int64_t values[MEASURES];
   bool sorted;
 };
@@ -53,7 +55,7 @@ struct query_stats {
   struct map *entries; // hash -> struct shape_entry *, in the order of their last use
   struct map *open;    // cursor id -> struct execution *
   int64_t bytes, evicted, limited, too_large;
-  int64_t second, in_second; // for the rate
+  int64_t second, in_second; // the current second and the number of queries in it, for the rate limit
 };
 
 static double sample_rate; // replaces the rate limit unless it is 0
@@ -78,7 +80,7 @@ void query_stats_free(struct query_stats *s) {
 
 // --- counting ---
 
-// The shape, and what else tells its users apart.
+// Returns the key of a query's entry. It consists of the query's shape, the client's metadata and some options.
 static const bson_t *key_of(const struct request *r) {
   static const char *const shaped[] = {"comment", "maxTimeMS", "batchSize"};
   static const char *const kept[] = {"$readPreference", "hint", "apiVersion"};
@@ -159,7 +161,7 @@ static bool within_rate(struct query_stats *s) {
   return is_selected;
 }
 
-// NULL: it is not counted.
+// Returns NULL if the query is not counted.
 static struct execution *begin_execution(struct query_stats *s, const struct request *r, int64_t micros) {
   if (!is_enabled(s) || !within_rate(s)) return NULL;
   const bson_t *key = r->body->len <= COMMAND_BYTES ? key_of(r) : NULL;
@@ -227,9 +229,9 @@ void query_stats_append_status(const struct query_stats *s, bson_t *metrics) {
 
 struct listing {
   const struct query_stats *stats;
-  const uint8_t *secret; // that names are hashed with; NULL: they are shown
+  const uint8_t *secret; // the key with which names are hashed, or NULL to show them unchanged
   uint32_t secret_len;
-  struct buf hashes; // of the entries that there were at first
+  struct buf hashes; // the hashes of the entries that existed when the listing began
 };
 
 static bool read_transform(const bson_t *transform, struct listing *l, struct error *err) {

@@ -18,13 +18,13 @@
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/secrets.h"
 
-enum { MESSAGE_BYTES = 21 }; // of a reply's message, besides its document
+enum { MESSAGE_BYTES = 21 }; // the size of a reply's message without its document
 
 static bool is(const struct request *r, const char *command) {
   return !strcmp(r->command->name, command);
 }
 
-// --- what was asked ---
+// --- the request ---
 
 // MongoDB's names for the kinds of commands.
 static const char *kind_of(const struct request *r) {
@@ -70,7 +70,7 @@ static size_t field_size(const bson_iter_t *it) {
   return it->next_off - it->off;
 }
 
-// The request without what has no room, which is named in *truncated.
+// Appends the request's command. Fields that do not fit are omitted, and they are listed in *truncated.
 static void append_command(const struct request *r, bson_t *attr, bson_t *truncated) {
   size_t size = 0;
   bool carried = secrets_carried_by(r->body);
@@ -95,7 +95,8 @@ static void append_command(const struct request *r, bson_t *attr, bson_t *trunca
   bson_append_document_end(attr, command);
 }
 
-// Of an update or delete of one statement, tools expect that statement: {q, u}.
+// If an update or a delete has only one statement, tools expect that statement, such as {q, u}, in place of the
+// command.
 static bool append_statement(const struct request *r, bson_t *out) {
   const char *list = is(r, "update") ? "updates" : is(r, "delete") ? "deletes" : NULL;
   struct documents all;
@@ -111,7 +112,7 @@ static bool append_statement(const struct request *r, bson_t *out) {
   return true;
 }
 
-// --- what came of it ---
+// --- the outcome ---
 
 void outcome_add(struct outcome *to, const struct request *r, const bson_t *reply) {
   bson_t part;
@@ -182,7 +183,7 @@ static void append_effort(const struct request *r, bson_t *out) {
   doc_append_num(out, "numYield", r->effort.yields);
 }
 
-// --- the whole ---
+// --- the whole report ---
 
 void report_command(const struct request *r, int64_t micros, const bson_t *reply, const struct error *err,
                     bson_t *out) {
@@ -207,7 +208,7 @@ void report_command(const struct request *r, int64_t micros, const bson_t *reply
   bson_append_utf8(out, "user", -1, arena_printf(r->op->arena, "%s@%s", r->user->user, r->user->db), -1);
 }
 
-// NULL: the log does not have it.
+// Returns the name that a report's field has in the log, or NULL if the log omits the field.
 static const char *name_in_log(const char *field) {
   static const char *const names[][2] = {{"millis", "durationMillis"},
                                          {"responseLength", "reslen"},

@@ -1,4 +1,4 @@
-// What is said of one command that has ended: a document of system.profile, a "Slow query" line of the log.
+// The report on a finished command, which becomes a document of system.profile or a "Slow query" line of the log.
 #ifndef SHARDLET_SERVICE_REPORT_H
 #define SHARDLET_SERVICE_REPORT_H
 
@@ -6,16 +6,16 @@
 
 enum { REPORT_COMMAND_BYTES = 10 * 1024 }; // fields of a command that do not fit are left out
 
-struct outcome { // of writes, in documents
+struct outcome { // the numbers of documents that writes have affected
   int64_t inserted, matched, modified, upserted, deleted;
 };
 void outcome_add(struct outcome *to, const struct request *r, const bson_t *reply);
-// The documents in a reply's batch, and its cursor's id. false: it has no cursor.
+// Reads the number of documents in a reply's batch, and the id of its cursor. Returns false if the reply has no cursor.
 bool report_batch(const bson_t *reply, int64_t *documents, int64_t *id);
 
-// op, ns, appName and planSummary: also of a command that runs still.
+// Appends op, ns, appName and planSummary. The command may still be running.
 void report_subject(const struct request *r, bson_t *out);
-// All of it, as system.profile has it. err NULL: it went well.
+// Appends the whole report in the format of system.profile. `err` is NULL on success.
 void report_command(const struct request *r, int64_t micros, const bson_t *reply, const struct error *err, bson_t *out);
 void report_log(const struct request *r, const bson_t *report);
 // Refuses a filter on a field that no report has.

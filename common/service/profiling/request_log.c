@@ -146,8 +146,9 @@ static void append_outcome(const struct account *a, bson_t *to) {
   if (a->code && gave_up) BSON_APPEND_UTF8(to, "gaveUp", gave_up);
 }
 
-// Begins a record with the request's subject and outcome, and returns the story. Its upper half is the
-// ring's family. It ignores the collection and the waits, so that a failure on thousands of collections cannot evict another failure either.
+// Begins a record with the request's subject and outcome, and returns the key of its story (request_log.h). The upper
+// half of the key is the ring's family, which ignores the collection and the waits. A failure on thousands of
+// collections therefore cannot evict a different failure.
 static uint64_t begin_record(const struct account *a, bson_t *to) {
   const struct request *r = a->request;
   int64_t affected = a->reply && a->verdict != VERDICT_NONE ? reply_affected_documents(a->reply) : -1;

@@ -6,7 +6,8 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
 
-enum { SEARCHED_BYTES = 256 * 1024 }; // nobody else runs meanwhile: what is larger is not shown
+// A larger nested document is omitted, because searching it for secrets would block the event loop.
+enum { SEARCHED_BYTES = 256 * 1024 };
 
 static const char *const carriers[] = {"createUser", "updateUser", "saslStart", "saslContinue", "authenticate", NULL};
 static const char *const harmless[] = {

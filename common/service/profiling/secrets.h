@@ -1,14 +1,16 @@
-// Commands as the log, currentOp and the profiler show them: "xxx" in the place of what may be a secret.
+// Redacts commands for the log, currentOp and the profiler, by replacing each possible secret with "xxx".
 //
-// That is, at any depth: a field that is named like a password or a key, a URI with a password, and of a command that
-// carries one every field that is not known to be harmless, for its name may be misspelt.
+// At any depth, a field is redacted if it is named like a password or a key, or if it holds a URI with a password. In a
+// command that carries a secret, every field is redacted unless it is known to be harmless, because the name of the
+// secret's field may be misspelt.
 #ifndef SHARDLET_SERVICE_SECRETS_H
 #define SHARDLET_SERVICE_SECRETS_H
 
 #include <bson/bson.h>
 
-bool secrets_carried_by(const bson_t *doc); // it is such a command, by any of its fields
-// carried: what secrets_carried_by() says of the document that the field is in.
+// Returns true if any field of the document names a command that carries a secret, such as createUser.
+bool secrets_carried_by(const bson_t *doc);
+// Appends a redacted field. `carried` is the result of secrets_carried_by() for the document that contains the field.
 void secrets_append_field(bson_t *to, const bson_iter_t *field, bool carried);
 void secrets_append_fields(bson_t *to, const bson_t *doc);
 

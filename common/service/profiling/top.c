@@ -21,7 +21,7 @@ struct top {
   bool (*exists)(void *ctx, const char *ns);
   void *ctx;
   struct map *by_ns; // struct usage *
-  size_t clean_at;   // so many: those of dropped collections go
+  size_t clean_at;   // when the map reaches this size, the entries of dropped collections are removed
 };
 
 struct top *top_new(bool (*exists)(void *ctx, const char *ns), void *ctx) {
@@ -52,7 +52,8 @@ static enum use use_of(const struct request *r) {
 }
 
 void top_count(struct top *t, const struct request *r, int64_t micros) {
-  const char *more = r->coll || !r->db ? NULL : doc_str(r->body, "collection", NULL); // of a getMore
+  // A getMore names its collection in this field.
+  const char *more = r->coll || !r->db ? NULL : doc_str(r->body, "collection", NULL);
   const char *ns = r->coll ? r->ns : more ? arena_printf(r->op->arena, "%s.%s", r->db, more) : NULL;
   if (!ns || !t->exists(t->ctx, ns)) return;
   struct usage *u = map_gets(t->by_ns, ns);

@@ -6,7 +6,8 @@
 
 struct top;
 
-// exists: whether there is such a collection; only of those there are counts, from their first command on.
+// The callback `exists` returns true if a collection exists. Only such collections get counters, which start with their
+// first command.
 struct top *top_new(bool (*exists)(void *ctx, const char *ns), void *ctx);
 void top_free(struct top *t); // NULL is allowed
 void top_count(struct top *t, const struct request *r, int64_t micros);

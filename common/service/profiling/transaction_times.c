@@ -1,4 +1,4 @@
-// What currentOp and the log say of transactions. See transaction_times.h.
+// Describes transactions for currentOp and the log. See transaction_times.h.
 #include "common/service/profiling/transaction_times.h"
 
 #include <stdio.h>
@@ -18,7 +18,8 @@ void transaction_times_begin(struct transaction_times *t) {
 void transaction_times_use(struct transaction_times *t, const struct request *r) {
   t->since_us = clock_mono_us();
   if (!r->conn) return;
-  const char *application = t->connection ? NULL : client_application(r); // the first statement's
+  // Only the first statement sets the name of the application.
+  const char *application = t->connection ? NULL : client_application(r);
   if (application && strlen(application) < sizeof t->application)
     (void)snprintf(t->application, sizeof t->application, "%s", application);
   t->connection = connection_id(r->conn);

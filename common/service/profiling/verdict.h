@@ -14,7 +14,9 @@
 #include "common/service/requests/command.h"
 
 enum verdict {
-  VERDICT_NONE, // the command neither writes documents nor commits a transaction, and is no DDL that has failed without an effect
+  // The command neither writes documents nor commits a transaction, and it is not a DDL command that has failed without
+  // an effect.
+  VERDICT_NONE,
   VERDICT_IF_COMMITTED,
   VERDICT_UNKNOWN,
   VERDICT_ACKNOWLEDGED, // it has succeeded, but a rollback can undo it

@@ -16,7 +16,7 @@ struct restore {
   struct arena *unpacked; // holds the current bucket's measurements
   bson_t **docs;
   size_t next, n;
-  bool keeps_order;      // of the current bucket
+  bool keeps_order;      // bucket_keeps_meta_order() of the current bucket
   bson_t *concern_error; // the first writeConcernError, or empty
 };
 

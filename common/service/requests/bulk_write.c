@@ -1,4 +1,4 @@
-// Reading bulkWrite, and making its answer. See bulk_write.h.
+// Parses bulkWrite and builds its reply. See bulk_write.h.
 #include "common/service/requests/bulk_write.h"
 
 #include <string.h>
@@ -38,7 +38,7 @@ static bool read_namespaces(struct bulk *b, struct error *err) {
   return true;
 }
 
-// A field that is not known is refused: to ignore a "sort" would change another document than the client meant.
+// Rejects unknown fields. Ignoring a field such as "sort" could change a different document than the client intended.
 static bool check_fields(const bson_t *doc, enum write_kind kind, struct error *err) {
   static const char *const known[][12] = {
       [WRITE_INSERT] = {"insert", "document"},
@@ -124,13 +124,14 @@ static bool has_ended(const struct bulk *b) {
 size_t bulk_batch_length(const struct bulk *b, size_t from) {
   if (from == b->n || has_ended(b)) return 0;
   const struct bulk_op *first = &b->ops[from];
-  if (!b->errors_only && first->kind != WRITE_INSERT) return 1; // each has a row with figures of its own
+  // An update or a delete runs alone, because its row needs its own counts.
+  if (!b->errors_only && first->kind != WRITE_INSERT) return 1;
   size_t n = 1;
   while (from + n < b->n && b->ops[from + n].kind == first->kind && b->ops[from + n].ns == first->ns) n++;
   return n;
 }
 
-// --- the answer ---
+// --- the reply ---
 
 static bson_t *add_row(struct bulk *b, size_t index, bool ok) {
   bson_t *row = arena_bson(b->arena);
@@ -141,7 +142,8 @@ static bson_t *add_row(struct bulk *b, size_t index, bool ok) {
   return row;
 }
 
-// Inserts are all alike; an update or a delete ran alone.
+// Adds the row of a successful statement. An insert always has n: 1. An update or a delete has run alone, so the counts
+// in `reply` are its own.
 static void add_success(struct bulk *b, size_t index, const bson_t *reply) {
   if (b->errors_only) return;
   enum write_kind kind = b->ops[index].kind;
@@ -162,7 +164,7 @@ static void count(struct bulk *b, enum write_kind kind, const bson_t *reply) {
   b->modified += doc_i64(reply, "nModified", 0);
 }
 
-// Rows in the order of the statements, as a driver reads them; writeErrors have that order, too.
+// Adds the rows in the order of the statements, in which a driver reads them. writeErrors has the same order.
 void bulk_add_reply(struct bulk *b, size_t from, size_t n, const bson_t *reply) {
   bson_t errors, error;
   bson_iter_t it;

@@ -1,5 +1,6 @@
-// bulkWrite, as far as it is the same on routers and members: statements for several collections in one command. Runs
-// of the same kind and namespace become ordinary batches; the answer is a cursor of one row a statement.
+// The part of bulkWrite that routers and members share. The command has statements for several collections. Consecutive
+// statements of the same kind and namespace become an ordinary batch. The reply is a cursor with one row for each
+// statement.
 #ifndef SHARDLET_SERVICE_BULK_WRITE_H
 #define SHARDLET_SERVICE_BULK_WRITE_H
 
@@ -12,16 +13,16 @@ const char *write_statements_field(enum write_kind kind); // "documents", "updat
 
 struct bulk_op {
   enum write_kind kind;
-  int64_t ns;            // number in nsInfo
+  int64_t ns;            // the index of the namespace in nsInfo
   const bson_t *as_sent; // the statement as insert, update and delete take it
 };
 
 struct bulk {
   struct request *r;
-  struct arena *arena; // the request's, of all that is here
+  struct arena *arena; // the request's arena, which holds everything in this struct
   bool ordered, errors_only;
-  const char **ns;           // by number
-  const bson_t **ns_options; // by number: the fields of nsInfo that each batch repeats
+  const char **ns;           // the namespaces, in the order of nsInfo
+  const bson_t **ns_options; // for each namespace, the fields of nsInfo that each batch repeats
   size_t n_ns;
   struct bulk_op *ops;
   size_t n;
@@ -31,13 +32,15 @@ struct bulk {
 };
 
 bool bulk_parse(struct request *r, struct bulk *out, struct error *err);
-// How many statements from here can go as one batch. 0: there are no more, or an error has ended it.
+// Returns how many statements, starting at `from`, can be sent as one batch. Returns 0 if none remain, or if an error
+// has ended the command.
 size_t bulk_batch_length(const struct bulk *b, size_t from);
-// Takes over the reply to such a batch, which is that of insert, update or delete.
+// Adds the results of such a batch. `reply` is the reply of an insert, update or delete.
 void bulk_add_reply(struct bulk *b, size_t from, size_t n, const bson_t *reply);
-// A batch failed as a whole. invariant: what other batches did is not hidden behind that.
+// Records that a whole batch has failed. Its statements get error rows, so that the failure does not hide the results
+// of other batches.
 void bulk_add_failure(struct bulk *b, size_t from, size_t n, const struct error *why);
-int64_t bulk_first_batch(const struct bulk *b); // how many rows the client asks for
+int64_t bulk_first_batch(const struct bulk *b); // Returns the number of rows that the client wants in the first batch.
 void bulk_append_counts(const struct bulk *b, bson_t *reply);
 
 // Explains the bulkWrite `explained` by calling `explain` for the equivalent insert, update or delete. Fails with

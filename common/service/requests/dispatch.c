@@ -1,4 +1,4 @@
-// From a message to a command's handler and back to a reply; metrics; the list of commands.
+// Passes a message to its command's handler and builds the reply. Also keeps the metrics and the list of commands.
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,12 +39,12 @@ struct dispatcher {
   struct map *by_name; // struct entry *, under the name and under the alias
   struct entry *entries;
   size_t n_entries;
-  int64_t unknown; // commands that there are none of
+  int64_t unknown; // the number of requests for unknown commands
   struct profile profile;
 };
 
 static void add_command(struct dispatcher *d, const struct command *c) {
-  if (map_gets(d->by_name, c->name)) return; // an earlier table replaces this one
+  if (map_gets(d->by_name, c->name)) return; // a handler from an earlier table takes precedence
   struct entry *e = &d->entries[d->n_entries++];
   e->command = *c;
   e->command.definition = command_definition_of(c->name);
@@ -98,7 +98,7 @@ bool dispatcher_outlives_client(void *dispatcher, const bson_t *command) {
 
 // --- running a command ---
 
-// What the command's flags ask for.
+// Makes the checks that the command's flags require.
 static bool check_flags(const struct request *r, struct error *err) {
   unsigned flags = r->command->flags;
   if (r->message->opcode == OP_QUERY && !(flags & CMD_OP_QUERY)) {
@@ -112,7 +112,7 @@ static bool check_flags(const struct request *r, struct error *err) {
   return true;
 }
 
-// {drop: "c", help: true} asks about the command, and does not give it.
+// Replies to a request such as {drop: "c", help: true}, which asks for the command's help instead of running it.
 static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t *reply, struct error *err) {
   const struct command *c = r->command;
   if (!BSON_ITER_HOLDS_BOOL(help) && !iter_is_number(help))
@@ -149,7 +149,7 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   if (!check_flags(r, err) || !request_check_api(r, err) ||
       (!inside && !known_fields_check(e->command.definition, r, err)))
     return false;
-  // A getMore's is no limit: so long it waits for more (cursor_time.h).
+  // The maxTimeMS of a getMore is not a deadline. It says how long the getMore waits for new data (cursor_time.h).
   if (r->max_time_ms && command_counter(r->command) != COUNTER_GETMORE)
     op_deadline_in(r->op, r->max_time_ms, ERR_MaxTimeMSExpired);
   if (!check_memory(d, r, err)) return false;
@@ -188,7 +188,7 @@ static bool waits_on_purpose(const struct request *r) {
   return r->waited || (r->command->flags & CMD_OP_QUERY && doc_has(r->body, "maxAwaitTimeMS"));
 }
 
-// Everything between the message and the finished reply. err->code stays 0 when the command went well.
+// Parses the message, runs its command and completes the reply. err->code is 0 afterwards if the command has succeeded.
 static void serve(struct dispatcher *d, struct request *r, const struct message *m, const char *db, bson_t *reply,
                   struct error *err) {
   int64_t from = clock_mono_us();
@@ -212,23 +212,24 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
   if (!waits_on_purpose(r)) profile_log(&d->profile, r, us, reply, err->code ? err : NULL);
 }
 
-// --- answers that go on by themselves ---
+// --- streamed replies to hello ---
 
 static bool wants_stream(const struct request *r, const struct message *m, const struct connection *conn) {
+  // Only a waiting hello is streamed. The stream never ends, so it does not suit an exhaust cursor.
   return conn && m->opcode == OP_MSG && m->flags & MSG_EXHAUST_ALLOWED && r->command &&
-         r->command->flags & CMD_OP_QUERY && waits_on_purpose(r); // a hello: a cursor has an end, and this stream none
+         r->command->flags & CMD_OP_QUERY && waits_on_purpose(r);
 }
 
-// The same request with the topologyVersion that was answered last.
+// Builds the next request of a stream, which is the same request with the topologyVersion of the last reply.
 static void next_request(const bson_t *body, const bson_t *reply, bson_t *out) {
   bson_init(out);
   bson_copy_to_excluding_noinit(body, out, "topologyVersion", NULL);
   doc_append_field(out, NULL, reply, "topologyVersion");
 }
 
-// Answers the request again and again, each time when there is something new or its time has passed, until the client
-// has gone. A failure ends the connection, which clients take as the end of the stream. *reply: the first answer; empty
-// afterwards.
+// Streams replies until the client disconnects. A reply is sent whenever the topology changes or the request's wait
+// ends. A failure closes the connection, which clients treat as the end of the stream. *reply holds the first reply,
+// and it is empty afterwards.
 static void stream(struct dispatcher *d, struct operation *op, struct connection *conn, const struct message *m,
                    bson_t *reply) {
   struct arena *outer = op->arena, *round __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -293,7 +294,7 @@ bool dispatch_local(struct dispatcher *d, struct operation *op, const char *db, 
   return false;
 }
 
-// --- what there is and how often it ran ---
+// --- the list of commands and their metrics ---
 
 void dispatcher_metrics(const struct dispatcher *d, bson_t *out) {
   bson_append_int64(out, "<UNKNOWN>", -1, d->unknown);

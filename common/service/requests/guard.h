@@ -4,18 +4,21 @@
 
 #include "common/service/requests/command.h"
 
-// Sees every command that comes over a connection. Those that a daemon gives itself are part of one that was let in.
+// The guard checks every command that arrives over a connection. It does not see the commands that a daemon sends to
+// itself, because they are part of a command that was already admitted.
 struct guard {
-  // Before anything else looks at the command. Sets r->user, and may replace r->body. May yield. err: Unauthorized.
+  // Runs before any other check of the command. Sets r->user, and may replace r->body. May yield. Fails with
+  // Unauthorized.
   bool (*admit)(struct request *r, struct error *err);
-  // After the command has succeeded. May add to the reply, and may yield. err: Unauthorized.
+  // Runs after the command has succeeded. May add to the reply, and may yield. Fails with Unauthorized.
   bool (*answered)(struct request *r, bson_t *reply, struct error *err);
-  bool (*is_open)(const struct guard *g, const struct command *c); // to who has not logged in
+  // Returns true if a client may run the command without logging in.
+  bool (*is_open)(const struct guard *g, const struct command *c);
   // Returns true if the admitted client has the action bypassDefaultMaxTimeMS. Without access control, every client has it. May yield.
   bool (*bypasses_default_time)(struct request *r);
 };
 
-// Sets r->sent, and takes passwords and proofs out of r->body: so no handler puts them into an error.
+// Sets r->sent, and removes passwords and proofs from r->body, so that no handler can quote them in an error.
 void request_hide_secrets(struct request *r);
 
 #endif

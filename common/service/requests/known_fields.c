@@ -18,12 +18,14 @@ static const char generic[] =
     "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
     "$replData $oplogQueryData $_strict $_moves $_onlyIfPresent $_replacesOrphans help stmtId";
 
-// The word of `name` in a list: NULL when it is not there. `*len`: of the whole word.
+// Returns the word for the field `name` in a list of fields, or NULL if there is none. Sets *len to the length of the
+// whole word, including its types.
 static const char *find_word(const char *words, const char *name, size_t *len) {
   size_t n = strcspn(name, ":! ");
   if (!n || name[n]) return NULL;
   for (const char *at = words; (at = strstr(at, name)); at += n) {
-    if ((at > words && at[-1] != ' ') || !strchr(":! ", at[n])) continue; // within another word; at[n] may be the end
+    // Skip a match inside another word. strchr() also finds the null byte, so at[n] may be the end of the list.
+    if ((at > words && at[-1] != ' ') || !strchr(":! ", at[n])) continue;
     *len = strcspn(at, " ");
     return at;
   }
@@ -54,7 +56,7 @@ static uint32_t types_of(char letter) {
   }
 }
 
-// As MongoDB lists them.
+// The types are in the order in which MongoDB's error messages list them.
 static const bson_type_t listed[] = {BSON_TYPE_BOOL,       BSON_TYPE_UTF8,   BSON_TYPE_DOCUMENT,
                                      BSON_TYPE_ARRAY,      BSON_TYPE_INT64,  BSON_TYPE_INT32,
                                      BSON_TYPE_DECIMAL128, BSON_TYPE_DOUBLE, BSON_TYPE_BINARY};
@@ -75,7 +77,7 @@ bool field_below(struct error *err, const char *field, int64_t least, int64_t ac
                    least, actual);
 }
 
-// The options of a cursor.
+// Checks the options in a command's `cursor` field.
 static bool check_cursor(const bson_iter_t *at, struct error *err) {
   for (bson_iter_t it = iter_children(at); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "batchSize") != 0) {
@@ -99,7 +101,7 @@ static bool check_uuid(const char *where, const bson_iter_t *it, struct error *e
          error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' must be a UUID", where, bson_iter_key(it));
 }
 
-// Whether the value of a field is of a type that its word allows.
+// Checks that a field's value has one of the types that its word allows.
 static bool check_type(const char *where, const char *word, size_t len, const bson_iter_t *it, struct error *err) {
   const char *colon = memchr(word, ':', len);
   bson_type_t type = bson_iter_type(it);
@@ -139,12 +141,12 @@ static bool check_field(const char *where, const char *words, const char *more, 
   return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", where, bson_iter_key(it));
 }
 
-// `where`: the name of the document in messages; `more`: words of further fields, whose types do not matter here.
+// `where` names the document in error messages. `more` lists further allowed fields, whose types are not checked here.
 static bool check_document(const char *where, const char *words, const char *more, const bson_t *doc,
                            struct error *err) {
   bson_iter_t it;
   for (struct elements e = elements_of(doc); elements_next(&e);) {
-    // Drivers send these with every command, and no command has them for its own.
+    // Skip $db and $clusterTime early, because drivers send them with every command and no command defines them itself.
     const char *name = elements_name(&e);
     if (more == generic && *name == '$' && (!strcmp(name, "$db") || !strcmp(name, "$clusterTime"))) continue;
     if (elements_iter(&e, &it) && !check_field(where, words, more, &it, err)) return false;
@@ -170,7 +172,7 @@ static bool check_cursor_ids(const bson_t *body, struct error *err) {
   return true;
 }
 
-// What MongoDB calls the command's document in messages.
+// Returns the name that MongoDB's error messages use for the command's document.
 static const char *called(const struct command_definition *k) {
   if (!strcmp(k->name, "find")) return "FindCommandRequest";
   return strcmp(k->name, "distinct") != 0 ? k->name : "distinctCommandRequest";
@@ -183,7 +185,8 @@ static bool check_body(const struct command_definition *k, const bson_t *body, s
   return strcmp(k->name, "findAndModify") != 0 || doc_has(body, "autocommit") || known_fields_check_modify(body, err);
 }
 
-// The form of an update's pipeline; what its stages say is judged with the statement.
+// Checks only the structure of an update's pipeline. The contents of its stages are checked when the statement is
+// parsed.
 static bool check_pipeline(const bson_t *stages, struct error *err) {
   bson_iter_t stage;
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
@@ -209,7 +212,7 @@ static bool check_array_filters(const bson_t *filters, struct error *err) {
   return true;
 }
 
-// Values that make the whole command fail, not only their statement.
+// Checks the values that make the whole command fail, and not only their statement.
 static bool check_values(const struct command_definition *k, const bson_t *doc, struct error *err) {
   bson_iter_t it;
   if (!strcmp(k->name, "delete") && doc_get(doc, "limit", &it) && iter_i64(&it) != 0 && iter_i64(&it) != 1) {
@@ -239,7 +242,7 @@ static bool check_statement(const struct command_definition *k, const bson_t *do
 static bool check_statements(const struct command_definition *k, const struct request *r, struct error *err) {
   struct documents docs;
   bson_t doc;
-  struct error missing; // that there is such a list is for the handler to say
+  struct error missing; // is ignored, because the handler reports a missing list
   if (!request_documents(r, k->statements, &docs, &missing)) return true;
   while (documents_next(&docs, &doc)) {
     if (!check_statement(k, &doc, err)) return false;
@@ -247,7 +250,7 @@ static bool check_statements(const struct command_definition *k, const struct re
   return true;
 }
 
-// explain: its verbosity, and the command inside, which is held to its own fields.
+// Checks the verbosity of an explain, and checks the explained command against its own definition.
 static bool check_explained(const struct request *r, struct error *err) {
   bson_t inner, list;
   bson_iter_t it;
@@ -263,7 +266,7 @@ static bool check_explained(const struct request *r, struct error *err) {
   if (!check_body(k, &inner, err)) return false;
   bool more = k->statements && doc_doc(&inner, k->statements, &list) && bson_iter_init(&it, &list);
   while (more && bson_iter_next(&it)) {
-    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue; // for the handler to refuse
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue; // the handler rejects it
     const bson_t *doc = ITER_DOC(&it);
     if (!check_statement(k, doc, err)) return false;
   }

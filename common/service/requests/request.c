@@ -1,4 +1,4 @@
-// The envelope of a command: what every command may carry besides its own fields, read in one pass.
+// Parses the generic arguments, which every command may carry besides its own fields, in one pass.
 #include "common/service/requests/request.h"
 
 #include <string.h>
@@ -8,7 +8,7 @@
 
 enum { QUERY_SECONDARY_OK = 4 };
 
-// A document field of the envelope. Everything else is a TypeMismatch.
+// Reads a generic argument that must be a document. Fails with TypeMismatch otherwise.
 static bool take_doc(const bson_iter_t *it, bool *has, bson_t *view, struct error *err) {
   if (!BSON_ITER_HOLDS_DOCUMENT(it)) {
     return error_set(err, ERR_TypeMismatch, "BSON field '%s' is the wrong type, expected type 'object'",
@@ -38,7 +38,7 @@ static bool take_txn_number(struct request *r, const bson_iter_t *it, struct err
   return r->txn_number >= 0 || error_set(err, ERR_InvalidOptions, "txnNumber must not be negative");
 }
 
-// autocommit and startTransaction have one value each.
+// Reads autocommit or startTransaction. Each accepts only one value, which is `allowed`.
 static bool take_transaction_field(const bson_iter_t *it, bool allowed, bool *given, struct error *err) {
   const char *name = bson_iter_key(it);
   if (!BSON_ITER_HOLDS_BOOL(it)) {
@@ -55,8 +55,8 @@ static bool take_max_time(struct request *r, const bson_iter_t *it, struct error
   bson_iter_t copy = *it;
   int64_t ms;
   if (!iter_is_number(it)) {
-    bool typed =
-        r->name && (!strcmp(r->name, "aggregate") || !strcmp(r->name, "getMore")); // MongoDB checks these first
+    // For these two commands, MongoDB checks the types of the fields first, and so reports TypeMismatch.
+    bool typed = r->name && (!strcmp(r->name, "aggregate") || !strcmp(r->name, "getMore"));
     return error_set(err, typed ? ERR_TypeMismatch : ERR_BadValue, "maxTimeMS must be a number");
   }
   if (!value_is_integral(bson_iter_value(&copy), &ms)) {
@@ -129,7 +129,7 @@ static bool take_field(struct request *r, const bson_iter_t *it, struct error *e
   }
 }
 
-// The command's name and, when it is a string, the collection that it names.
+// Reads the first field. Its name is the command's name, and its value is the collection if it is a string.
 static bool take_first(struct request *r, struct error *err) {
   if (!doc_first(r->body, &r->first)) {
     return error_set(err, ERR_CommandNotFound, "no such command: ''");
@@ -162,7 +162,7 @@ static bool take_query(struct request *r, struct error *err) {
   return true;
 }
 
-// '$' is let through: what lies in a database named with it is for each command to refuse.
+// Accepts '$' in a database's name, because each command decides whether it rejects a namespace in such a database.
 static bool database_check(const char *db, struct error *err) {
   enum { LONGEST = 63 };
   size_t len = strlen(db);
@@ -170,7 +170,7 @@ static bool database_check(const char *db, struct error *err) {
   return error_set(err, ERR_InvalidNamespace, "Invalid database name: '%s'", db);
 }
 
-// "db.coll", without a format: every command has one.
+// Returns "db.coll". It avoids the cost of printf(), because it runs for almost every command.
 static const char *join_namespace(struct arena *a, const char *db, const char *coll) {
   size_t n = strlen(db), m = strlen(coll) + 1;
   char *ns = arena_alloc(a, n + 1 + m);

@@ -1,5 +1,5 @@
-// How an operation wants to read and to be acknowledged: readConcern, writeConcern, $readPreference, as every command
-// may carry them. What they ask for is done by who executes the command; here it is only checked that it can be meant.
+// Validates readConcern, writeConcern and $readPreference, which every command may carry. The code that executes the
+// command enforces them.
 #include <string.h>
 
 #include "common/base/string_list.h"
@@ -8,14 +8,14 @@
 
 enum {
   NOT_A_RETRYABLE_WRITE_COMMAND = 50768, // error codes
-  MOST_MEMBERS = 50,                     // what w may be
+  MOST_MEMBERS = 50,                     // the largest valid w
 };
 
 static bool wrong_type(struct error *err, const char *field, const char *expected) {
   return error_set(err, ERR_TypeMismatch, "BSON field '%s' is the wrong type, expected type '%s'", field, expected);
 }
 
-// What a concern asks for and nobody here knows must not be answered as if it were granted.
+// Rejects an unknown field of a concern, because a successful reply would imply a guarantee that was not provided.
 static bool unknown_field(struct error *err, const char *where, const char *field) {
   return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", where, field);
 }
@@ -70,7 +70,8 @@ bool request_take_read_concern(struct request *r, const bson_t *concern, struct 
     } else if (!strcmp(name, "atClusterTime")) {
       if (!take_time(&it, "readConcern.atClusterTime", &r->at_cluster_time, err)) return false;
     } else if (!strcmp(name, "$_guess")) {
-      r->time_is_guess = r->conn && bson_iter_as_bool(&it); // not for what a command reads on its way, by $lookup
+      // The guess does not apply to nested commands, such as the reads of a $lookup.
+      r->time_is_guess = r->conn && bson_iter_as_bool(&it);
     } else if (!strcmp(name, "afterOpTime")) {
       return error_set(err, ERR_InvalidOptions, "readConcern.afterOpTime is not supported: use afterClusterTime");
     } else if (strcmp(name, "provenance") != 0) {
@@ -143,7 +144,7 @@ static bool take_flag(const bson_iter_t *it, const char *field, bool *flag, stru
   return true;
 }
 
-// What old clients sent, and MongoDB ignores too; and where the concern came from, as routers say.
+// Returns true for the legacy fields that MongoDB also ignores, and for the provenance that routers add.
 static bool is_ignored(const char *field) {
   return STRING_IS_ONE_OF(field, "wElectionId", "wOpTime", "getLastError", "provenance");
 }

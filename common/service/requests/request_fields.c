@@ -73,7 +73,7 @@ static const struct sequence *find_sequence(const struct request *r, const char 
   return NULL;
 }
 
-// The documents of an array field: counts them and checks that they are some.
+// Opens an iterator over an array field. Counts its elements, and checks that each is a document.
 static bool array_documents(const struct request *r, const char *field, bson_iter_t *at, struct documents *out,
                             struct error *err) {
   if (!BSON_ITER_HOLDS_ARRAY(at)) return wrong_type(r, field, "array", err);

@@ -1,4 +1,4 @@
-// Whether a command can be part of the transaction that its envelope names.
+// Checks that a command is allowed in the transaction that its request names.
 #include <string.h>
 
 #include "common/bson/doc.h"

@@ -14,7 +14,8 @@
 #define NOW "NOW"
 #define ROLES "USER_ROLES"
 
-// `text` begins with "$$", which few commands have at all; memmem() would first make a table for its search.
+// Searches with memchr(), because `text` begins with "$$", which few commands contain. memmem() would first build a
+// table.
 static bool contains(const uint8_t *data, size_t len, const char *text) {
   const uint8_t *end = data + len, *at = data;
   while (end - at > 1 && (at = memchr(at, '$', (size_t)(end - at - 1)))) {
@@ -24,7 +25,7 @@ static bool contains(const uint8_t *data, size_t len, const char *text) {
   return false;
 }
 
-// By its bytes: where they are only data, a variable more does no harm.
+// Searches the request's raw bytes. A match inside ordinary data only binds an unused variable, which is harmless.
 static bool mentions(const struct request *r, const char *text) {
   bool found = contains(bson_get_data(r->body), r->body->len, text);
   for (size_t i = 0; !found && i < r->message->n_sequences; i++)
@@ -32,7 +33,7 @@ static bool mentions(const struct request *r, const char *text) {
   return found;
 }
 
-// Roles that are not known stay undefined, which is an error where they are used.
+// If the user's roles are unknown, the variable stays undefined, so an expression that uses it fails.
 static void append_roles(const struct request *r, bson_t *let) {
   bson_t roles = BSON_INITIALIZER;
   if (loop_security(r->op->loop)->access_control && !user_roles(r->user, &roles)) return;

@@ -1,5 +1,6 @@
-// $$NOW, $$CLUSTER_TIME and $$USER_ROLES. A daemon writes them into the `let` of a command that mentions them, with which they
-// go wherever variables do. A read of a view is such a command, once the view is resolved.
+// Binds $$NOW, $$CLUSTER_TIME and $$USER_ROLES. If a command mentions one of them, the daemon adds it to the command's
+// `let`, so that it is passed on like any other variable. This also applies to a read of a view, once the view is
+// resolved.
 //
 // The daemon also replaces the expressions of `let` by their values, so that all shards and all statements of the
 // command see the same values.

@@ -1,4 +1,4 @@
-// Transactions as clients, routers and members speak of them.
+// Classifies the errors of transactions for clients, routers and members. See transaction_protocol.h.
 #include "common/service/requests/transaction_protocol.h"
 
 bool transaction_statement_is_lost(const struct request *r, const struct error *err) {
@@ -25,7 +25,7 @@ const char *transaction_error_label(const struct command *c, int32_t code) {
   static const char transient[] = "TransientTransactionError";
   bool ends = c->flags & CMD_ENDS_TRANSACTION;
   if (transaction_is_undone(code)) return transient;
-  // invariant: after a commit "transient" is said only of what surely was not committed, and will not be.
+  // A failed commit may be labelled transient only if the transaction has certainly not committed and never will.
   if (is_conflict(code)) return ends ? "RetryableWriteError" : transient;
   if (!error_is_retriable(code) && code != ERR_FailedToSatisfyReadPreference) return NULL;
   return ends ? "RetryableWriteError" : transient;

@@ -1,4 +1,4 @@
-// Looking documents up, and missing their images. See images.h.
+// Looks up the documents of change events, and reports missing images. See images.h.
 #include "common/service/streams/images.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@ struct event_images {
   struct dispatcher *dispatcher;
   const struct stream_spec *spec;
   const bson_t *read_preference; // NULL: none
-  struct match *wanted;          // what the leading $match stages ask of an event's other fields
+  struct match *wanted;          // the conditions of the leading $match stages that need no image
 };
 
 // --- which events are wanted ---
@@ -69,7 +69,7 @@ struct lookup {
   bool ok;
 };
 
-// In a fiber of its own, as a command of its own.
+// Runs the lookup as a local command in a separate fiber.
 static void run_command(struct operation *op, size_t i, void *ctx) {
   struct lookup *l = ctx;
   struct error err = {0};
@@ -77,7 +77,7 @@ static void run_command(struct operation *op, size_t i, void *ctx) {
   if (!l->ok) error_copy(l->err, &err, l->arena);
 }
 
-// NULL: the command finds nothing, or fails.
+// Returns the first document that the command finds, or NULL if it finds none or fails.
 static const bson_t *first_result(struct operation *op, struct lookup *l) {
   bson_iter_t it, found;
   l->reply = arena_bson(l->arena);
@@ -96,7 +96,7 @@ static bool has_uuid(struct operation *op, struct lookup *l, const uint8_t uuid[
   return first_result(op, l) != NULL;
 }
 
-// A value of the key may be a regular expression, or a document that looks like an operator.
+// Compares with $eq, because a value of the key may be a regular expression, or a document that looks like an operator.
 static const bson_t *filter_of_key(struct arena *a, const bson_t *key) {
   bson_t *filter = arena_bson(a), condition;
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
@@ -154,7 +154,7 @@ static const bson_t *look_up(struct operation *op, struct lookup *l, const bson_
   return doc && l->ok && (!doc_uuid(event, STREAM_UUID, uuid) || has_uuid(op, l, uuid)) ? doc : NULL;
 }
 
-// fullDocument stands before ns.
+// Returns a copy of the event with fullDocument inserted before the `ns` field.
 static const bson_t *with_document(struct arena *a, const bson_t *event, const bson_t *doc) {
   bson_t *out = arena_bson(a);
   for (bson_iter_t it = doc_iter(event); bson_iter_next(&it);) {

@@ -1,5 +1,6 @@
-// The versions of a document that an event is to have: the present one is looked up, and a required one that was not
-// kept is an error. Neither happens for events that the client's $match stages leave out whatever those versions are.
+// Adds the requested versions of a document to a change event. It looks up the current version, and it fails if a
+// required image was not kept. Both steps are skipped if the client's $match stages reject the event regardless of its
+// images.
 #ifndef SHARDLET_SERVICE_IMAGES_H
 #define SHARDLET_SERVICE_IMAGES_H
 
@@ -7,8 +8,8 @@
 #include "common/query/match/match.h"
 
 // Fields of events that no client sees.
-#define STREAM_LACKS "$_lacks" // the message about a required image
-#define STREAM_UUID "$_uuid"   // of the collection in which alone the document is to be looked up
+#define STREAM_LACKS "$_lacks" // the error message if a required image is missing
+#define STREAM_UUID "$_uuid"   // the UUID that the collection must have for the lookup
 // On an update that is to be looked up: the fields of the shard key that the document lacks, each with the value null.
 #define STREAM_ABSENT "$_absent"
 
@@ -17,11 +18,12 @@ const bson_t *event_filter(const struct stream_spec *spec, struct arena *a, cons
 
 struct event_images;
 
-// Lives in `a`, as spec does. stages: the command's pipeline, which is known to be right.
+// Allocates the result from `a`, which must also hold `spec`. `stages` is the command's pipeline, and it must be valid.
 struct event_images *event_images_new(const struct request *r, struct arena *a, struct dispatcher *d,
                                       const struct stream_spec *spec, const bson_t *stages,
                                       const struct match_options *o, struct error *err);
-// Replaces the event by the complete one, in `a`; by NULL if the client does not want it. May yield.
+// Replaces *event with the complete event, allocated from `a`, or with NULL if the client's stages reject it. May
+// yield.
 bool event_images_add(struct operation *op, const struct event_images *x, struct arena *a, const bson_t **event,
                       struct error *err);
 

@@ -1,4 +1,4 @@
-// Events as the client asked for them. See output.h.
+// Turns change events into the documents that the client has asked for. See output.h.
 #include "common/service/streams/output.h"
 
 #include "common/base/clock.h"
@@ -12,22 +12,22 @@
 
 struct stream_output {
   struct arena *arena;
-  struct arena *row; // of the event at hand
+  struct arena *row; // holds the current event
   struct event_images *images;
   const struct stream_spec *spec;
   struct stream_place start; // the stream's start, with the field `shard` of its event (resume_token.h)
   bool begun;                // the source has returned an event
   struct event_source source;
-  struct pipeline *pipeline; // NULL: events go out as they are
+  struct pipeline *pipeline; // the client's stages, or NULL to return events unchanged
   struct operation *op;
-  const bson_t *token; // of the event at hand, in `row`
-  const bson_t *last;  // the event that ends the stream, in `arena`; NULL: none has come
-  struct arena *split; // of the parts of an event that is too large; NULL: there was none
+  const bson_t *token; // the current event's token, in `row`
+  const bson_t *last;  // the invalidate event that ends the stream, in `arena`; NULL until there is one
+  struct arena *split; // holds the parts of an oversized event; NULL until the first such event
   const bson_t **parts;
-  uint32_t n_parts, at;  // the next one
-  struct buf slices;     // of an event that has not come whole yet
-  bson_t *before_slices; // the token of where the source was then; NULL = no event has come in slices
-  bool dry;              // the source had nothing more when it was asked last
+  uint32_t n_parts, at;  // the number of parts, and the index of the next one to return
+  struct buf slices;     // the bytes received so far of an event that arrives in slices
+  bson_t *before_slices; // the source's token when the first slice arrived; NULL until an event is sliced
+  bool dry;              // the last call of the source returned no event
   bool ended;            // the invalidate event has entered the client's stages
   bool drained;          // the stages have returned everything after that
 };
@@ -59,7 +59,7 @@ static const bson_t *invalidation_of(struct stream_output *o, const bson_t *even
 
 // --- the stream of events, as the client's stages see it ---
 
-// NULL: more of it is to come.
+// Reassembles an event that arrives in slices. Returns NULL while slices are still missing.
 static const bson_t *whole_event(struct stream_output *o, const bson_t *doc) {
   if (!doc_has(doc, STREAM_SLICE)) return doc;
   if (!o->slices.len) {
@@ -82,7 +82,8 @@ static bool was_received(struct stream_output *o, const bson_t *event) {
   return !o->start.fragment;
 }
 
-// The source's next one that the client has not had; NULL also when what it had ends the stream.
+// Reads the next event that the client has not received yet. Leaves *doc NULL if the source has none, or if a skipped
+// event has ended the stream.
 static bool pull(struct stream_output *o, const bson_t **doc, struct error *err) {
   while (!*doc && !o->last) {
     arena_reset(o->row);
@@ -171,15 +172,17 @@ static bool split(struct stream_output *o, const bson_t **doc, struct error *err
   struct stream_place whole = *start, p;
   bson_t id;
   whole.fragment = 0;
+  // A client that resumes within this event has already received its first fragments.
   bool begun = start->fragment && doc_doc(*doc, "_id", &id) && place_of_token(o->split, &id, &p, NULL) &&
-               place_compare(&p, &whole) == 0; // the client has the first parts
+               place_compare(&p, &whole) == 0;
   o->at = begun ? start->fragment : 0;
   return true;
 }
 
 bool stream_output_next(struct operation *op, struct stream_output *o, const bson_t **doc, struct error *err) {
   o->op = op;
-  work_yields(op, pipeline_budget(o->pipeline), NULL, NULL); // the events are this stream's own
+  // Evaluation may yield without saving anything, because the stream owns its events.
+  work_yields(op, pipeline_budget(o->pipeline), NULL, NULL);
   while (o->at >= o->n_parts) {
     if (!pipeline_next(o->pipeline, doc, err) || (*doc && !keeps_token(o, *doc, err))) return false;
     o->drained = o->ended && !*doc;

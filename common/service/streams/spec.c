@@ -1,4 +1,4 @@
-// The $changeStream stage and what may stand behind it. See spec.h.
+// Parses the $changeStream stage and checks the stages that follow it. See spec.h.
 #include "common/service/streams/spec.h"
 
 #include <string.h>
@@ -105,7 +105,8 @@ static bool watched_by(const struct request *r, struct arena *a, const bson_t *d
                      "collection name; found %s.%s",
                      STAGE, r->db, r->coll ? r->coll : "$cmd.aggregate");
   }
-  bool config = s->shard || doc_bool(doc, "allowToRunOnConfigDB", false); // a router follows the list of shards
+  // A router may watch the config database, because it follows the list of shards that way.
+  bool config = s->shard || doc_bool(doc, "allowToRunOnConfigDB", false);
   if (strcmp(r->db, "admin") == 0 || (strcmp(r->db, "config") == 0 && !config) || strcmp(r->db, "local") == 0)
     return error_set(err, ERR_InvalidNamespace, "%s may not be opened on the internal %s database", STAGE, r->db);
   if (r->coll && strncmp(r->coll, "system.", 7) == 0 && !doc_bool(doc, "allowToRunOnSystemNS", false))
@@ -122,7 +123,7 @@ static bool is_internal(const char *ns) {
   return !strncmp(ns, "admin.", 6) || !strncmp(ns, "config.", 7) || !strncmp(ns, "local.", 6);
 }
 
-// Those that hold what users wrote.
+// Returns true for the system collections that showSystemEvents reveals, which are those that hold users' data.
 static bool is_told_of_system(const char *name) {
   return !strcmp(name, "js") || !strncmp(name, "resharding.", 11);
 }
@@ -137,9 +138,9 @@ bool stream_spec_watches(const struct stream_spec *s, const char *ns) {
   return !s->collection || !strcmp(s->collection, dot + 1);
 }
 
-// --- the stages behind it ---
+// --- the later stages ---
 
-// A $fill by a method is a window over all documents.
+// Returns true for a $fill with a method, which needs a window over all documents.
 static bool fills_by_method(const bson_iter_t *stage) {
   if (strcmp(bson_iter_key(stage), "$fill") != 0) return false;
   const bson_t *spec = ITER_DOC(stage);
@@ -176,7 +177,7 @@ static bool check_stages(const bson_t *stages, bool *splits, struct error *err) 
   return true;
 }
 
-// --- all of it ---
+// --- the whole request ---
 
 static bool check_request(const struct request *r, struct error *err) {
   bson_t hint;

@@ -101,7 +101,8 @@ const bson_t *event_join(struct arena *a, struct buf *bytes, const bson_t *slice
   if (!doc_value(slice, STREAM_SLICE, &v) || v.value_type != BSON_TYPE_BINARY) return NULL;
   if (doc_bool(slice, "first", false)) bytes->len = 0;
   buf_add(bytes, v.value.v_binary.data, v.value.v_binary.data_len);
-  if (!bson_init_static(&whole, bytes->data, bytes->len)) return NULL; // it begins with its length
+  // The event begins with its length, so this fails until all slices have arrived.
+  if (!bson_init_static(&whole, bytes->data, bytes->len)) return NULL;
   const bson_t *event = doc_copy(a, &whole);
   buf_free(bytes);
   return event;

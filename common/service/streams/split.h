@@ -1,4 +1,4 @@
-// Events that are larger than a document may be, in parts: $changeStreamSplitLargeEvent.
+// Splits change events that exceed the maximum size of a document, for $changeStreamSplitLargeEvent.
 #ifndef SHARDLET_SERVICE_SPLIT_H
 #define SHARDLET_SERVICE_SPLIT_H
 
@@ -11,16 +11,17 @@
 enum { EVENT_MAX_BYTES = DOC_MAX_BYTES + 15 * 1024 };
 
 bool event_is_too_large(const bson_t *event);
-// The event's fields in as many documents as it takes, each {_id, splitEvent: {fragment, of}, ...}, the small fields
-// first. err BSONObjectTooLarge: one field alone is too large.
+// Distributes the event's fields over as many fragments as needed, with the small fields first. Each fragment is {_id,
+// splitEvent: {fragment, of}, ...}. Fails with BSONObjectTooLarge if a single field is too large.
 bool event_split(struct arena *a, const bson_t *event, const bson_t ***fragments, uint32_t *n, struct error *err);
 
-// From a shard to a router such an event goes in slices of its bytes, so that the client's stages see all of it. A
-// stream that goes on behind a slice has them all again, but behind the last one.
+// A shard sends such an event to a router in slices of its bytes, so that the client's stages see the whole event. A
+// stream that resumes after any slice but the last receives all slices again.
 #define STREAM_SLICE "$_slice"
-// Slice i, from 0, of the event at that place. NULL: there are no more.
+// Returns slice `i`, counted from 0, of the event at the place `at`. Returns NULL if there is no such slice.
 const bson_t *event_slice(struct arena *a, const bson_t *event, struct stream_place at, uint32_t i);
-// Adds a slice to those before. With the last one returns the event, in `a`, and leaves `bytes` empty; else NULL.
+// Appends a slice to `bytes`, and returns NULL unless it is the last one. After the last slice, returns the event,
+// allocated from `a`, and leaves `bytes` empty.
 const bson_t *event_join(struct arena *a, struct buf *bytes, const bson_t *slice);
 
 #endif
