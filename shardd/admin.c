@@ -1,4 +1,4 @@
-// Commands about what this shard is and knows: _addShard, versions, cache flushes, orphans.
+// Administrative commands of a shard: _addShard, the cached versions, cache flushes and cleanupOrphaned.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -109,7 +109,7 @@ static bool get_database_version(struct request *r, bson_t *reply, struct error 
 
 // --- caches ---
 
-// "db.coll" or "db".
+// Invalidates the cached metadata of `name`, which is a namespace ("db.coll") or a database ("db").
 static void forget(struct shard *sh, const char *name) {
   if (strchr(name, '.'))
     metadata_invalidate(sh->metadata, name);
@@ -161,7 +161,7 @@ static bool cleanup_orphaned(struct request *r, bson_t *reply, struct error *err
   struct shard *sh = shard_of(r);
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   const struct collection *c;
-  bool waits = !doc_bool(r->body, "justLook", false); // another shard's question
+  bool waits = !doc_bool(r->body, "justLook", false); // another shard sets justLook to check without waiting
   if (waits) range_deleter_wake(sh->deleter); // orphanCleanupDelaySecs may have been lowered while the deleter slept
   while ((c = store_collection(sh->node.store, r->coll)) && range_deleter_has_any(sh->deleter, c->uuid)) {
     if (!waits) return error_set(err, ERR_OrphanedRangeCleanUpFailed, "%s still has orphans here", r->coll);

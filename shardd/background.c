@@ -1,14 +1,14 @@
-// The shard's own operations, in a list so that they can be ended.
+// See background.h. The tasks are kept in a list so that background_kill() can find them.
 #include "shardd/background.h"
 
 #include <stdlib.h>
 
 struct background {
   struct shard *sh;
-  struct operation *op; // NULL until it runs
+  struct operation *op; // NULL until the task runs
   void (*fn)(struct operation *op, void *arg);
   void *arg;
-  int32_t killed; // before it ran
+  int32_t killed; // the error code if the task was killed before it started
   struct background *next, *prev;
 };
 

@@ -1,4 +1,4 @@
-// The queue of changelog rows: one writer in the background while there are any (change_log.h).
+// See change_log.h. One background task writes the queued rows, and it runs only while there are any.
 #include "shardd/change_log.h"
 
 #include <stdlib.h>
@@ -12,7 +12,7 @@ enum { QUEUED_ROWS = 1000, ROWS_AT_ONCE = 100, LINGER_MS = 100 };
 
 struct change_log {
   struct shard *sh;
-  bson_t *rows[QUEUED_ROWS]; // a ring: made - written of them, from written on
+  bson_t *rows[QUEUED_ROWS]; // a ring buffer of the rows numbered from `written` up to `made`
   uint64_t made, written;
   uint64_t urgent; // the rows before this one are written without delay
   bool runs;

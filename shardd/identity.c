@@ -1,4 +1,4 @@
-// Becoming a shard, once and for all; and keeping up with where the config servers are, and they with where it is.
+// See identity.h. A shard's name and cluster are permanent, but its hosts and the config servers' hosts can change.
 #include "shardd/identity.h"
 
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 
 enum { KEEP_MS = 1000 };
 
-// The same shard as ever, with other hosts of its config servers: its primary has written them, or somebody by hand.
+// Adopts the config servers' hosts from an updated identity document. The primary or an administrator has changed them.
 static void follow(struct shard *sh, const char *config) {
   struct error err = {0};
   if (!strcmp(config, sh->config_string)) return;
@@ -90,15 +90,15 @@ bool identity_give(struct operation *op, struct shard *sh, const bson_t *identit
   return write_identity(op, sh, name, &cluster, config, err);
 }
 
-// --- members come and go ---
+// --- Membership changes ---
 
-// A member that is started anew begins with what is stored: that has to be true by then.
+// Stores the config servers' current hosts, because a restarted member looks for them at the stored addresses.
 static bool store_config_hosts(struct operation *op, struct shard *sh, struct error *err) {
   const char *now = arena_strdup(op->arena, replica_set_string(sh->config));
   return !strcmp(now, sh->config_string) || write_identity(op, sh, sh->name, &sh->cluster_id, now, err);
 }
 
-// "rs/host:port,host:port", as monitors see this set.
+// Returns this set's connection string, "rs/host:port,host:port", with the members that its `hello` reply lists.
 static const char *own_hosts(struct operation *op, const struct shard *sh) {
   static const char *const lists[] = {"hosts", "passives"};
   bson_t *hello = arena_bson(op->arena);
@@ -114,7 +114,8 @@ static const char *own_hosts(struct operation *op, const struct shard *sh) {
   return text;
 }
 
-// config.shards: the config servers watch this set, too, but may have been away while all of its members were replaced.
+// Reports this set's hosts for config.shards, unless they equal *told, the last report. The config servers also monitor
+// the set, but they may have been down while all of its members were replaced.
 static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, struct error *err) {
   const char *now = own_hosts(op, sh);
   if (*told && !strcmp(*told, now)) return true;

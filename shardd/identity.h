@@ -1,4 +1,4 @@
-// Which cluster and which shard this is: the document shardIdentity in admin.system.version.
+// The shard identity, which names this shard and its cluster. It is the document shardIdentity in admin.system.version.
 #ifndef SHARDLET_SHARDD_IDENTITY_H
 #define SHARDLET_SHARDD_IDENTITY_H
 
@@ -7,15 +7,16 @@
 #define IDENTITY_NS "admin.system.version"
 #define IDENTITY_ID "shardIdentity"
 
-// Reads the document as applied, if there is one, and becomes that shard. Does nothing when it is that already.
+// Reads the stored identity, if there is one, and adopts it. Does nothing if this member has already adopted it.
 void identity_load(struct shard *sh);
-// A document was put into admin.system.version by a log entry.
+// Handles a document that a log entry has stored in admin.system.version.
 void identity_applied(struct shard *sh, const bson_t *doc);
-// A primary's job: members of the config servers and of this shard come and go. Keeps the document's
-// configsvrConnectionString and this shard's row in config.shards up to date.
+// Runs on a primary. Updates the identity's configsvrConnectionString when the config servers' members change, and this
+// shard's document in config.shards when its own members change.
 void identity_keep(struct operation *op, void *arg);
 
-// _addShard: writes the document. err IllegalOperation when this is a shard of another cluster, or under another name.
+// Stores the identity for _addShard. Fails with IllegalOperation if this shard already belongs to another cluster or
+// has another name.
 bool identity_give(struct operation *op, struct shard *sh, const bson_t *identity, struct error *err);
 
 #endif

@@ -1,8 +1,8 @@
-// The shard server's process: a node with the version check as its hooks, and the work of a shard around it.
+// The main program of shardd. It runs a node whose hooks check shard versions, and it starts the shard's own tasks.
 //
-// A member becomes primary in this order: stepping_up() makes all metadata unknown and restores critical sections from the
-// log, before anything is served; take_over() then drops what an earlier primary had received in vain, and starts the
-// range deleter and the recovery of migrations and DDL operations.
+// A member becomes primary in two steps. Before it serves any request, stepping_up() discards all cached metadata and
+// restores the stored critical sections. take_over() then drops the data of migrations that an earlier primary had only
+// partly received, and starts the range deleter and the recovery of migrations and DDL operations.
 #include <stdlib.h>
 #include <string.h>
 
@@ -73,12 +73,13 @@ static void take_over(struct operation *op, void *ctx) {
   struct shard *sh = ctx;
   int64_t term = repl_term(sh->node.repl);
   struct error err = {0};
-  // invariant: what ends prepared transactions waits for no recovery, which may need the locks that they hold.
+  // Invariant: the task that resolves prepared transactions starts before any recovery, because a recovery may need the
+  // locks that those transactions hold.
   background_start(sh, "shardIdentity", identity_keep, sh);
   background_start(sh, "transactions", coordinator_run, sh);
   while (!migration_recover_received(op, sh, &err)) {
     log_warn("MIGRATE", "Failed to drop the data of an incomplete migration; retrying", "error:e", &err);
-    arena_reset(op->arena); // with it what the failed try still has locked
+    arena_reset(op->arena); // also releases the locks that the failed attempt still holds
     if (!op_sleep(op, TAKE_OVER_RETRY_MS, &err)) return;
   }
   sh->recovered_term = term;
@@ -109,7 +110,7 @@ static void role_changed(void *ctx, enum member_state state, int64_t term) {
 
 // --- the log ---
 
-// An initial sync: what was known of the old data is not true of the new.
+// Reloads the state in memory after an initial sync has replaced the member's data.
 static void replaced(void *ctx) {
   struct shard *sh = ctx;
   if (!sh->started) return;
@@ -120,7 +121,7 @@ static void replaced(void *ctx) {
 
 struct applying {
   struct shard *sh;
-  uint8_t uuid[16]; // of `collection`: neighbouring changes are mostly of one collection
+  uint8_t uuid[16]; // the UUID of `collection`, which is cached because consecutive changes usually share it
   struct collection *collection;
 };
 
@@ -132,7 +133,7 @@ static struct collection *collection_of(struct applying *a, const uint8_t uuid[1
   return a->collection;
 }
 
-// On a secondary what the primary writes to config.cache.* ends what is known here; so does a critical section.
+// Invalidates a secondary's cached metadata when it applies a change to config.cache.* or to a critical section.
 static void cache_changed(struct shard *sh, const char *ns, const bson_value_t *id) {
   if (id->value_type != BSON_TYPE_UTF8) return;
   if (!strcmp(ns, CACHE_COLLECTIONS_NS) || !strcmp(ns, SECTIONS_NS))
@@ -152,7 +153,7 @@ static void coordinator_changed(struct shard *sh, const bson_value_t *id) {
 static bool change_applied(void *ctx, const struct change *c) {
   struct applying *a = ctx;
   bool put = c->kind == CHANGE_PUT;
-  if (c->kind == CHANGE_DROP) range_deleter_wake(a->sh->deleter); // its deletions end with it
+  if (c->kind == CHANGE_DROP) range_deleter_wake(a->sh->deleter); // a drop also ends the collection's range deletions
   if (c->kind == CHANGE_SHARD_KEY) range_deleter_reread(a->sh->deleter);
   if (!change_kind_is_write(c->kind)) return true;
   struct collection *coll = collection_of(a, c->uuid);
@@ -174,7 +175,7 @@ static bool change_applied(void *ctx, const struct change *c) {
 
 static void applied(void *ctx, uint64_t index, const bson_t *entry) {
   struct shard *sh = ctx;
-  if (!sh->started) return; // all of it is read once when the replay is over
+  if (!sh->started) return; // start() loads the whole state once the log has been replayed
   const struct migration_donor *d = sh->migrations->donor;
   if (d && d->cloner) capture_entry(cloner_capture(d->cloner), entry);
   parts_applied(sh->parts, entry);
@@ -206,7 +207,7 @@ static void add_parameters(struct shard *sh) {
 }
 
 static struct shard *shard_new(struct loop *l) {
-  size_t size = (sizeof(struct shard) + 127) / 128 * 128; // a node may hold documents
+  size_t size = (sizeof(struct shard) + 127) / 128 * 128; // a node may contain a bson_t, which needs this alignment
   struct shard *sh = aligned_alloc(128, size);
   if (!sh) memory_exhausted(size);
   memset(sh, 0, size);
@@ -241,7 +242,8 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
                            .daemon = sh};
   version_check_hooks(sh, &n.hooks);
   status_hooks(sh, &n.hooks);
-  if (!node_start(op, &sh->node, l, &n, err) || !initial_root_start(&sh->node, err)) return false; // the process ends
+  // The process exits, so nothing is freed.
+  if (!node_start(op, &sh->node, l, &n, err) || !initial_root_start(&sh->node, err)) return false;
   sh->started = true;
   *state = sh;
   identity_load(sh);

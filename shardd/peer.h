@@ -4,16 +4,18 @@
 
 #include "shardd/shard.h"
 
-enum { PEER_TIMEOUT_MS = 30000 }; // an answer takes this long at most, unless said otherwise
+enum { PEER_TIMEOUT_MS = 30000 }; // the default timeout of a call
 
-// On the primary of a shard, in database `db`. idempotent: sent again after network and not-primary errors. *reply is
-// in op's arena; reply may be NULL. err: what the other side said, or what kept it from answering.
+// Runs a command in the database `db` on a shard's primary. If `idempotent` is true, the command is retried after
+// network and not-primary errors. *reply is allocated in op's arena, and `reply` may be NULL. On failure, err holds the
+// shard's error or the reason why no reply arrived.
 bool peer_call(struct operation *op, struct shard *sh, const char *shard, const char *db, const bson_t *body,
                int64_t timeout_ms, bool idempotent, const bson_t **reply, struct error *err);
 // Returns true if a call has failed only because the shard has no primary or has lost it. Does not yield.
 bool peer_is_unavailable(const struct error *err);
 
-// On the config server's primary, in admin; sent again until it answers (its commands are idempotent).
+// Runs a command in admin on the config servers' primary. These commands are idempotent, so they are retried as in
+// peer_call().
 bool config_call(struct operation *op, struct shard *sh, const bson_t *body, const bson_t **reply, struct error *err);
 
 #endif

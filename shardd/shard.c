@@ -1,4 +1,4 @@
-// The few questions that every file of shardd asks of the shard.
+// See shard.h.
 #include "shardd/shard.h"
 
 bool shard_require_identity(const struct shard *sh, struct error *err) {

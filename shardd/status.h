@@ -1,9 +1,9 @@
-// What serverStatus and collection statistics show of a shard.
+// The shard's additions to serverStatus and to collection statistics.
 #ifndef SHARDLET_SHARDD_STATUS_H
 #define SHARDLET_SHARDD_STATUS_H
 
 #include "shardd/shard.h"
 
-void status_hooks(struct shard *sh, struct node_hooks *hooks); // server_status, collection_stats
+void status_hooks(struct shard *sh, struct node_hooks *hooks); // Sets server_status and collection_stats.
 
 #endif

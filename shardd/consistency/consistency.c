@@ -18,23 +18,26 @@ enum { PASSES = 3, BETWEEN_MS = 100 };
 
 struct check {
   struct shard *sh;
-  struct request *r;       // coll NULL: all collections
-  struct bson_array found; // in every pass so far
+  struct request *r;       // r->coll is NULL if all collections are checked
+  struct bson_array found; // the findings that every pass so far has reported
   int passes;
-  // Of one pass:
+  // The state of the current pass:
   struct shard_list shards;
-  struct map **listed; // of each shard: name -> what listCollections says; those that are tracked are taken out
+  // For each shard, a map from a collection's name to its listCollections entry. Tracked collections are removed as
+  // they are checked.
+  struct map **listed;
   const bson_t **tracked;
   size_t n_tracked, at;
   struct bson_array findings;
 };
 
-static const bson_t *part_of(struct arena *a, const bson_t *doc, const char *name) { // {} if it is missing
+// Returns {} if the field is missing.
+static const bson_t *part_of(struct arena *a, const bson_t *doc, const char *name) {
   bson_t part;
   return doc_doc(doc, name, &part) ? arena_bson_view(a, bson_get_data(&part), part.len) : arena_bson(a);
 }
 
-// What listCollections or listIndexes answers on a shard, by name. NULL: err.
+// Runs listCollections or listIndexes on a shard, and returns its entries by name. Returns NULL on failure.
 static struct map *list(struct operation *op, const struct check *c, size_t shard, bson_t *body, struct error *err) {
   const bson_t *reply;
   BCON_APPEND(body, "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
@@ -50,7 +53,7 @@ static struct map *list(struct operation *op, const struct check *c, size_t shar
   return by_name;
 }
 
-// Adds {k, v} for each field of `a` that `b` has not, or with another value.
+// Adds {k, v} for each field of `a` that is missing in `b` or has another value there.
 static void add_differences(const bson_t *a, const bson_t *b, struct bson_array *to) {
   bson_value_t other;
   for (bson_iter_t it = doc_iter(a); bson_iter_next(&it);) {
@@ -69,8 +72,8 @@ struct tracked {
   const bson_t *row;
   const char *ns, *name;
   struct map *owners;
-  struct map **indexes;  // of each shard that has a chunk: name -> specification; else NULL
-  const bson_t *options; // of the first shard that has to have it
+  struct map **indexes;  // for each shard, its index specifications by name; NULL if it has no chunk
+  const bson_t *options; // the options on the first shard that must have the collection
   const char *options_of;
   struct shard_key key;
   bool has_key_index;
@@ -89,7 +92,7 @@ static bool check_key_index(struct operation *op, struct tracked *t, size_t shar
   t->indexes[shard] = list(op, c, shard, body, err);
   if (!t->indexes[shard]) return false;
   if (!t->has_key_index) map_each(t->indexes[shard], look_for_key, t);
-  if (!t->has_key_index && t->key.hashed < 0) // a hashed one may be dropped
+  if (!t->has_key_index && t->key.hashed < 0) // the index of a hashed key may be dropped
     finding_add(&c->findings, t->ns, "MissingShardKeyIndex", "A shard has chunks, but no index of the shard key",
                 BCON_NEW("shard", BCON_UTF8(c->shards.names[shard]), "shardKey", BCON_DOCUMENT(t->key.pattern)));
   return true;
@@ -134,7 +137,7 @@ static bool check_on_shard(struct operation *op, struct tracked *t, size_t i, st
   return !owns || check_key_index(op, t, i, err);
 }
 
-// Takes the index out of every shard's list.
+// Compares an index across the shards, and removes it from every shard's map so that it is reported only once.
 static bool check_index(void *ctx, const void *key, size_t len, void *spec) {
   struct tracked *t = ctx;
   const struct shard_list *shards = &t->check->shards;
@@ -179,7 +182,8 @@ static bool check_tracked(struct operation *op, void *ctx, bool *more, struct er
 
 // --- the database ---
 
-// c->at: the shard. Views, and what is each member's own, have no UUID.
+// Reports an untracked collection on shard c->at. Skips entries without a UUID, which are views and collections that
+// are local to a member.
 static bool add_misplaced(void *ctx, const void *name, size_t len, void *local) {
   struct check *c = ctx;
   struct arena *a = c->r->op->arena;

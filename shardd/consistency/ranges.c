@@ -7,14 +7,14 @@
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/shard_key.h"
 
-struct walk { // over ranges, by their min
+struct walk { // a scan of chunks or zones, in the order of their lower bounds
   const char *ns;
   struct shard_key key;
   struct map *owners;
   struct bson_array *findings;
-  struct arena *scratch; // of what follows
-  const bson_t *last;    // the range before; NULL = none
-  struct key end;        // ... and its max
+  struct arena *scratch; // holds `last` and `end`
+  const bson_t *last;    // the previous range, or NULL
+  struct key end;        // the upper bound of `last`
   int64_t chunks;
 };
 
@@ -100,7 +100,7 @@ bool ranges_check(struct operation *op, struct shard *sh, const bson_t *row, str
     return false;
   check_end(&w, unsharded);
   w.last = NULL;
-  // Zones of an unsharded collection are for the key that it is to get.
+  // The zones of an unsharded collection refer to its future shard key, so they are not checked.
   return unsharded ||
          catalog_scan(op, sh->config, &(struct catalog_query){"tags", zones, by_min, 0}, check_zone, &w, err);
 }

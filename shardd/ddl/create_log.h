@@ -1,5 +1,5 @@
-// Rows of config.changelog about a collection that the config server gets to know: shardCollection.start and .end, and
-// for one that stays whole createCollection.start and .end.
+// Writes the config.changelog rows for a collection that becomes tracked. The events are shardCollection.start and
+// .end, or createCollection.start and .end if the collection stays unsharded.
 #ifndef SHARDLET_SHARDD_CREATE_LOG_H
 #define SHARDLET_SHARDD_CREATE_LOG_H
 

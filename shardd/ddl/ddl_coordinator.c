@@ -1,4 +1,4 @@
-// Documents and calls of DDL operations; taking them up again.
+// Stores the coordinator documents of DDL operations, calls their participants, and resumes them after a failover.
 #include "shardd/ddl/ddl_coordinator.h"
 
 #include <stdlib.h>
@@ -20,8 +20,8 @@
 
 enum {
   RETRY_MS = 1000,
-  ANSWER_MS = 5000, // for an answer to "are you there"
-  ABSENT_MS = 3000, // for any member to come back
+  ANSWER_MS = 5000, // the timeout of the call that checks whether a shard is reachable
+  ABSENT_MS = 3000, // how long to wait if no member of a shard replies
   LOOK_MS = 100,
 };
 
@@ -128,7 +128,7 @@ bool ddl_carry_out(struct operation *op, struct shard *sh, const char *ns, const
 
 static bool resume_one(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err) {
   bson_t id;
-  struct error refused = {0}; // nobody waits for it
+  struct error refused = {0}; // ignored, because no request waits for the result
   if (!doc_doc(doc, "_id", &id)) return true;
   const char *ns = doc_str(&id, "namespace", ""), *type = doc_str(&id, "operationType", "");
   for (const struct ddl_kind *kind = sh->ddl_kinds; kind->type; kind++)
@@ -162,8 +162,8 @@ static bool finish_one(struct operation *op, struct shard *sh, const char *ns, c
   return ok;
 }
 
-// invariant: what a recorded operation still does to a name happens before anybody gives that name to something else.
-// So a renaming concerns its target as well.
+// Invariant: a recorded operation finishes its work on a namespace before a later operation reuses that name. The scope
+// of a rename therefore includes its target.
 bool ddl_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, DDL_NS, arena_bson(op->arena), NULL, 0, &docs);
@@ -208,7 +208,7 @@ void ddl_leave(struct shard *sh, const char *ns) {
   ddl_release(sh, ns);
 }
 
-// --- taking up ---
+// --- Resuming operations ---
 
 void ddl_restore_blocks(struct shard *sh) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -279,14 +279,14 @@ void ddl_resume_soon(struct shard *sh) {
   background_start(sh, "resumeDDL", resume, sh);
 }
 
-// --- who was let in before ---
+// --- Requests that were admitted before a block ---
 
 bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   metadata_invalidate_database(sh->metadata, db);
   struct write *w = write_begin(op, sh->node.repl);
-  // Prepared transactions that create collections in it (common/node/transactions/creations.h).
+  // Wait for prepared transactions that create collections in the database (common/node/transactions/creations.h).
   if (!write_await_namespace(op, w, db, true, err)) return false;
-  change_noop(write_changes(w)); // what they have proposed stands before it in the log
+  change_noop(write_changes(w)); // the no-op follows any entry that those requests have proposed
   return write_commit(op, w, err);
 }
 
@@ -295,7 +295,7 @@ bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struc
 bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, const bson_t ***docs, size_t *n,
                     struct error *err) {
   bson_t *filter = arena_bson(op->arena);
-  // '/' is the character behind '.'
+  // '/' follows '.' in ASCII, so this range covers all names that start with "db.".
   BCON_APPEND(filter, "_id", "{", "$gte", BCON_UTF8(arena_printf(op->arena, "%s.", db)), "$lt",
               BCON_UTF8(arena_printf(op->arena, "%s/", db)), "}");
   return catalog_find(op, sh->config, "collections", filter, NULL, 0, docs, n, err);
@@ -355,8 +355,9 @@ static void call_branch(struct operation *op, size_t i, void *ctx) {
   bool ok = ddl_send_to_shard(op, c->sh, c->shards->names[i], "admin", c->cmd, NULL, &err);
   shard_wait_end(op, !ok);
   if (ok) return;
-  if (err.code == ERR_ShardNotFound) return; // removed from the cluster: it has nothing to say in this any more
-  // invariant: who asked this member takes no other one's absence for its own, and does not ask again
+  if (err.code == ERR_ShardNotFound) return; // a shard that was removed no longer takes part
+  // Invariant: a participant's network error is not passed on. The caller would mistake it for a failure of this
+  // member, and would retry.
   if (error_is_network(err.code)) err.code = ERR_FailedToSatisfyReadPreference;
   error_prefix(&err, "Failed command %s on shard %s", doc_first_key(c->cmd), c->shards->names[i]);
   if (!c->error.code) c->error = err;

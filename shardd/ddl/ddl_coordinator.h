@@ -123,7 +123,7 @@ struct ddl_kind {
 };
 extern const struct ddl_kind ddl_kinds[]; // ends with a NULL type
 
-// ddl_create.c, ddl_drop.c...
+// The steps of each kind, which are defined in ddl_create.c, ddl_drop.c and the other files of the operations.
 bool ddl_resume_create(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
                        struct error *err);
 bool ddl_resume_definition(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,

@@ -1,12 +1,14 @@
 // shardCollection and create, on the database's primary shard.
 //
-// Sharding a collection, in order; from step 3 on it only goes forward (unless the config server refuses):
-//   1 critical section here, in memory: nobody changes what is looked at now.
-//   2 checks: key, options, indexes, documents. Where there are no documents yet, collection and index are made.
-//   3 {coordinator document, section document}: UUID, key and first chunks are decided.
-//   4 the other shards that get chunks create the empty collection; the collection here gets its shard key.
-//   5 config commit: collection and chunks in one entry.
-//   6 metadata refreshed; {both documents removed}; the section ends.
+// A collection is sharded in these steps. Braces mark one log entry. From step 3 on, the operation only rolls forward,
+// unless the config server rejects the commit.
+// 1. This shard enters a critical section in memory, so that the collection cannot change during the checks.
+// 2. It checks the key, options, indexes and documents. If there are no documents yet, it creates the collection and
+//    the index.
+// 3. {coordinator document, critical section document} This entry fixes the UUID, the key and the initial chunks.
+// 4. The other shards that get chunks create an empty collection, and the local collection gets its shard key.
+// 5. The config server commits the collection and its chunks in one entry.
+// 6. This shard refreshes its metadata, logs {both documents removed}, and leaves the critical section.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -50,7 +52,7 @@ static const bson_t *make_document(struct arena *a, const struct shard_collectio
   return doc;
 }
 
-// The shards that the document's chunks are on, but for this one.
+// Lists the shards other than this one that own a chunk in the coordinator document.
 static void other_owners(struct arena *a, const struct shard *sh, const bson_t *doc, struct shard_list *out) {
   bson_t chunks;
   *out = (struct shard_list){0};
@@ -109,7 +111,7 @@ static void announce(struct operation *op, struct write *w, const char *ns, cons
   change_announce(write_changes(w), "shardCollection", uuid, ns, about);
 }
 
-// made: the coordinator's document, when the collection is sharded now; NULL: it is not.
+// Performs step 6. `made` is the coordinator document if the collection has been sharded, and NULL otherwise.
 static bool end_section(struct operation *op, struct shard *sh, const char *ns, const char *owner, const bson_t *made,
                         const uint8_t uuid[16], struct error *err) {
   metadata_renew(op, sh->metadata, ns, "a collection was created");
@@ -125,7 +127,7 @@ static bool end_section(struct operation *op, struct shard *sh, const char *ns, 
   return ok;
 }
 
-// Takes back what step 4 did: no chunk was given to anyone.
+// Undoes step 4 after the config server has rejected the commit, so that no shard owns a chunk.
 static bool take_back(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, const uint8_t uuid[16],
                       struct error *err) {
   struct shard_list others;
@@ -196,7 +198,8 @@ static bool read_version(struct operation *op, struct shard *sh, struct shard_co
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, x->ns);
   struct routing *r = n && n->routing ? routing_ref(n->routing) : NULL; // step 6 has refreshed it, unless that failed
   if (!r && !metadata_load(op, sh->metadata, x->ns, &r, err)) return false;
-  if (r->tracked) x->version = chunk_map_version(r->chunks); // else it was dropped again
+  // An untracked collection has been dropped since the commit.
+  if (r->tracked) x->version = chunk_map_version(r->chunks);
   routing_unref(r);
   return true;
 }
@@ -223,9 +226,10 @@ static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_c
   return true;
 }
 
-// Where it was once, as an unsharded collection, a range deletion may be left, over everything: it must not meet what
-// that shard gets now. It may wait long itself, for readers of the old copy: nobody waits for it with the DDL
-// lock. wait false: err OrphanedRangeCleanUpFailed where one is left.
+// Checks that no shard has a pending range deletion for `ns`. A shard that once stored the unsharded collection may
+// have one that covers all keys, and it must not delete the documents that the shard is about to receive. A deletion
+// can wait a long time for readers of the old copy, so do not set `wait` while holding the DDL lock. Without `wait`, a
+// pending deletion makes the call fail with OrphanedRangeCleanUpFailed.
 static bool no_deletions(struct operation *op, struct shard *sh, const char *ns, bool wait, struct error *err) {
   struct shard_list all;
   bson_t *cmd = doc_of_str(op->arena, "cleanupOrphaned", ns);
@@ -233,7 +237,8 @@ static bool no_deletions(struct operation *op, struct shard *sh, const char *ns,
   return ddl_all_shards(op, sh, &all, err) && ddl_call(op, sh, &all, cmd, err);
 }
 
-// Under the UUID of the collection that is there, or the one that it gets. An insert may make one before it is blocked.
+// Enters the critical section under the UUID of the existing collection, or under a new UUID if there is none. It tries
+// again if an insert has created the collection before the section could block it.
 static bool enter_section(struct operation *op, struct shard *sh, struct shard_collection *x, const char **owner,
                           struct error *err) {
   for (;;) {
@@ -250,7 +255,8 @@ static bool enter_section(struct operation *op, struct shard *sh, struct shard_c
   }
 }
 
-// *elsewhere: the shard that has all of it, by moveCollection; NULL: it is here, or sharded, or nowhere.
+// Shards the collection, unless moveCollection has placed it on another shard. In that case, it only sets *elsewhere to
+// that shard's name. Otherwise *elsewhere stays NULL.
 static bool shard_it(struct operation *op, struct shard *sh, struct shard_collection *x, const char **elsewhere,
                      struct error *err) {
   struct routing *r;
@@ -268,7 +274,8 @@ static bool shard_it(struct operation *op, struct shard *sh, struct shard_collec
 
 // --- a collection that was moved ---
 
-// The shard that has it leads: what is to be looked at is there. This shard keeps the DDL lock meanwhile.
+// Delegates the operation to the shard that stores the collection, because the checks need its documents and indexes.
+// This shard keeps the DDL lock meanwhile.
 static bool ask_owner(struct request *r, const char *shard, struct shard_collection *x, struct error *err) {
   struct operation *op = r->op;
   const bson_t *reply;
@@ -345,13 +352,13 @@ static bool check_taken(struct request *r, bool *taken, struct error *err) {
   return true;
 }
 
-// An ordinary collection is not tracked: it exists on this shard alone. The node's own command makes it.
+// Creates an untracked collection, which exists only on this shard, by running the node's own `create`.
 static bool create_untracked(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   bool taken;
   if (!check_taken(r, &taken, err)) return false;
   const struct collection *there = ddl_namespace(sh->node.store, r->ns);
-  if (taken) // it is there, and sharded or not makes no difference
+  if (taken) // the collection exists, so only its options are compared
     return create_options_check(r->op->arena, r->ns, r->body, err) &&
            (!there || create_is_same(r->op->arena, there, r->body, err));
   bson_t *cmd = arena_bson(r->op->arena), *answer = arena_bson(r->op->arena);
@@ -387,7 +394,7 @@ static bool create_or_shard_now(struct request *r, bson_t *reply, struct error *
 
 static bool create_or_shard(struct request *r, bson_t *reply, struct error *err) {
   while (!create_or_shard_now(r, reply, err)) {
-    struct error ignored; // not over in time, or something that the next attempt meets, too
+    struct error ignored; // after a timeout or another error, the next attempt checks again
     if (err->code != ERR_OrphanedRangeCleanUpFailed) return false;
     (void)no_deletions(r->op, shard_of(r), r->ns, true, &ignored);
     if (!op_check(r->op, err)) return false;

@@ -1,13 +1,14 @@
-// createIndexes, dropIndexes and collMod of a tracked collection, led by the database's primary shard:
-//   1 {coordinator document}, under the DDL lock: every shard sees these commands in the same order
-//   2 each shard with chunks runs the command under its version; again while one of them says that a range has moved
-//   3 {document removed, the shards' answers noted for the router}
-// Indexes are only declared by then. The router waits for their builds, and nobody has the lock meanwhile.
+// createIndexes, dropIndexes and collMod on a tracked collection. The database's primary shard coordinates them:
+// 1. It logs a coordinator document under the DDL lock, so every shard sees these commands in the same order.
+// 2. Each shard with chunks runs the command with its shard version. This round is repeated as long as a shard reports
+//    that its version has changed.
+// 3. One log entry removes the document and stores the shards' replies for the router.
+// At that point, new indexes are only declared. The router waits for their builds, and the lock is not held meanwhile.
 //
-// Invariant: after a round in which no version was stale, every owner has the change and keeps it. A move that began
-// before its donor's change is ended by that, and only a recipient without chunks takes on the donor's definition.
-// This also holds for a cached table, because the first move since then has changed its donor's version. The command
-// therefore needs no config majority if the table is cached.
+// Invariant: after a round in which no version was stale, every owner has the change and keeps it. The change aborts a
+// migration that its donor had already begun, and only a recipient without chunks adopts the donor's definition. This
+// also holds for a cached routing table, because the first migration after it was loaded has changed its donor's
+// version. The command therefore needs no majority of the config servers if the table is cached.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -21,15 +22,16 @@
 #include "shardd/ddl/ddl_send.h"
 #include "shardd/metadata/version_check.h"
 
-enum { ROUNDS = 10 }; // at once; then after a pause
+enum { ROUNDS = 10 }; // the rounds that run without a pause; further rounds follow after a delay
 
 static bool is_final(const struct error *err) {
   return ddl_refused(err) && !error_is_stale(err->code) && err->code != ERR_ShardNotFound;
 }
 
-// --- every shard ---
+// --- The participant ---
 
-// A refusal is an answer, too, and noted as one: an attempt that was long on its way must not act after later commands.
+// Applies the change on this shard. A final error is returned as a successful reply with the field `refusal`, so that
+// it is stored like any other reply. Otherwise a delayed copy of the request could take effect after later commands.
 static bool change_here(struct request *r, bson_t *reply, struct error *err) {
   struct request inner;
   bson_t command, *refusal = arena_bson(r->op->arena);
@@ -54,7 +56,7 @@ static bool participant(struct request *r, bson_t *reply, struct error *err) {
 
 struct answer {
   const char *shard;
-  const bson_t *reply; // with `ok`
+  const bson_t *reply; // includes the field `ok`
 };
 
 struct redefinition {
@@ -62,16 +64,17 @@ struct redefinition {
   const char *ns;
   bson_t command;
   uint8_t key[16];
-  struct answer *answers; // of all rounds, one a shard
+  struct answer *answers; // one for each shard, collected over all rounds
   size_t n, cap;
 
-  // Of the round.
+  // The state of the current round:
   struct routing *routing;
   struct shard_list shards;
-  struct error error; // why another one is needed
+  struct error error; // the reason why another round is needed
 };
 
-// Options are also the primary shard's matter, which lists the collections.
+// Selects the shards with chunks. collMod also goes to the primary shard, because listCollections reads the options
+// there.
 static bool find_shards(struct operation *op, struct redefinition *c, bool reload, struct error *err) {
   struct shard_type *all;
   size_t n, chunks = 0;
@@ -102,7 +105,8 @@ static bool locate(struct operation *op, struct redefinition *c, bool prefers_ca
   return false;
 }
 
-// A shard does it once for each of its versions: with a range it may have got the definition of before again.
+// Builds a participant's command. Its operation key depends on the shard's major version, so the shard runs it once for
+// each version. That is necessary because a migration may have brought the old definition back.
 static const bson_t *command_for(struct arena *a, const struct redefinition *c, const char *shard) {
   struct chunk_version version = chunk_map_shard_version(c->routing->chunks, shard);
   bson_t *cmd = arena_bson(a), *inner = arena_bson(a);
@@ -122,7 +126,8 @@ static bool went_well(const bson_t *reply) {
   return doc_bool(reply, "ok", false);
 }
 
-// A shard's first success tells what was changed; later ones find it done, unless there is something to build again.
+// Records a shard's reply. The first success is kept, because it describes the change and later rounds find nothing to
+// do. A later reply replaces it only if it reports new index builds.
 static void note_answer(struct arena *a, struct redefinition *c, const char *shard, const bson_t *reply) {
   size_t i = 0;
   while (i < c->n && strcmp(c->answers[i].shard, shard) != 0) i++;
@@ -147,7 +152,7 @@ static void ask_one(struct operation *op, size_t i, void *change) {
     error_set(&c->error, err.code, "Shard %s :: caused by :: %s", shard, err.message);
     return;
   }
-  // Without chunks it has the indexes of an earlier time, and no say.
+  // Ignore the reply of a shard without chunks, because its indexes may be outdated.
   if (chunk_map_shard_count(c->routing->chunks, shard)) note_answer(a, c, shard, reply);
 }
 
@@ -160,9 +165,10 @@ static bool run_round(struct operation *op, struct redefinition *c, bool is_firs
   return !c->error.code;
 }
 
-// --- the whole ---
+// --- The coordinator ---
 
-// An index is dropped when one shard had it: another one may have got its first range from there since.
+// Collects the shards' replies. If any shard has dropped the index, IndexNotFound from the others is omitted, because
+// they may have received their first range from that shard after its drop.
 static const bson_t *reply_of(struct arena *a, const struct redefinition *c) {
   bson_t *reply = arena_bson(a), answers;
   bool dropped = false;
@@ -210,7 +216,8 @@ static bool lead_entered(struct request *r, struct error *err) {
   return false;
 }
 
-// Applications ask for the indexes that they have at every start: that ends no move.
+// Takes the DDL lock without ddl_enter(), which would abort migrations. Applications request their existing indexes at
+// every start, and such a request must not abort a migration.
 static bool lead(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!ddl_lock_scope(r->op, sh->ddl_locks, (struct ddl_scope){.ns = r->ns}, err)) return false;

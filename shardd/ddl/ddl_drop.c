@@ -1,14 +1,15 @@
-// drop and dropDatabase, led by the database's primary shard.
+// drop and dropDatabase, which the database's primary shard coordinates.
 //
-// A tracked collection, in order, each step idempotent:
-//   1 {coordinator document, undecided}
-//   2 every shard blocks it: one that has none of its documents may be asked to make another one of this name
-//   3 {coordinator document, decided}; an abandoned drop continues at step 6 instead (rule F2 of ddl_run.h)
-//   4 the config server forgets it
-//   5 every shard drops what it has of it (orphans, too)
-//   6 requests are let in again
-//   7 {coordinator document removed}
-// Of one that is not tracked the config server forgets the zones; then the collection goes in one entry here.
+// A tracked collection is dropped in these idempotent steps. Braces mark one log entry.
+// 1. {coordinator document, undecided}
+// 2. Every shard blocks the namespace. Even a shard without its documents could be asked to create a new collection
+//    with this name.
+// 3. {coordinator document, decided} An abandoned drop continues at step 6 instead (rule F2 of ddl_run.h).
+// 4. The config server removes the collection's metadata.
+// 5. Every shard drops its part of the collection, including orphans.
+// 6. The shards unblock the namespace.
+// 7. {coordinator document removed}
+// For an untracked collection, the config server removes the zones, and this shard then drops it in one log entry.
 //
 // dropDatabase first performs steps 1 and 2 for each tracked collection. Its own document then decides all these drops.
 
@@ -154,7 +155,7 @@ static bool drop_untracked(struct operation *op, struct shard *sh, const char *n
   if (c)
     memcpy(uuid, c->uuid, sizeof uuid);
   else
-    uuid_new(uuid); // nobody's: only zones are meant
+    uuid_new(uuid); // matches no collection, so the config server removes only the zones
   if (!tell_config(op, sh, ns, uuid, err)) return false;
   ddl_joined_no_more(sh, ns);
   return ddl_drop(&d, ns, NULL, &existed, &n_indexes, err);
@@ -177,8 +178,8 @@ static bool check_shards(struct operation *op, struct shard *sh, const struct ro
   return ddl_all_shards(op, sh, &all, err) && ddl_check_answers(op, sh, &all, err);
 }
 
-// Tracked or not, and its zones; nothing when it is not there. of: the command that asks for it, noted as done with it;
-// NULL: it is a part of another one.
+// Drops a tracked or untracked collection and its zones. A missing collection is not an error. `of` is the client's
+// request, which is recorded as done together with the drop. It is NULL if the drop is part of a dropDatabase.
 static bool drop_everywhere(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
                             struct error *err) {
   struct routing *r;
@@ -256,8 +257,8 @@ static bool tell_config_of_database(struct operation *op, struct shard *sh, cons
   return ddl_send_to_config(op, sh, cmd, NULL, err);
 }
 
-// Requests for the database wait meanwhile: an insert must not create a collection that is not seen here any more.
-// Where a step fails they go on waiting, until it was repeated with success.
+// Blocks requests for the database during the steps, because an insert could otherwise create a collection that the
+// drop misses. If a step fails, the database stays blocked until a retry succeeds.
 static bool drop_database_steps(struct operation *op, struct shard *sh, const char *db,
                                 const struct database_version *v, const bson_t *doc, struct error *err) {
   struct database_type now;
@@ -265,7 +266,8 @@ static bool drop_database_steps(struct operation *op, struct shard *sh, const ch
   bson_t *informed = arena_bson(op->arena);
   metadata_block_database(sh->metadata, db, true);
   if (!metadata_load_database(op, sh->metadata, db, &now, &exists, err)) return false;
-  bool there = exists && database_version_equal(&now.version, v); // else done before, and the name is another one's
+  // If the version differs, an earlier attempt has dropped the database, and the name now belongs to a new one.
+  bool there = exists && database_version_equal(&now.version, v);
   if (there &&
       !(cache_forget_database(op, sh, db, err) && drop_tracked_of(op, sh, db, err) &&
         call_all(op, sh, "_shardsvrDropDatabaseParticipant", db, v, err) && spread_records(op, sh, db, informed, err) &&

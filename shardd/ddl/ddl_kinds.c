@@ -1,4 +1,4 @@
-// Every kind of operation that is recorded, by the name in its document.
+// The kinds of recorded operations, by the operationType in their coordinator documents.
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/reshard/part.h"
 #include "shardd/reshard/switch.h"

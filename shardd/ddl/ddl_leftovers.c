@@ -1,8 +1,9 @@
-// Sections that a coordinator has asked for here and will not end: it gave up this shard when that was removed from the
-// cluster, and the shard was added again; or its request was carried out after it had stopped waiting for it.
+// Releases critical sections that a DDL coordinator has requested here and will never end. This happens if the
+// coordinator skipped this shard after its removal from the cluster and the shard was added again, or if the shard ran
+// the request after the coordinator had stopped waiting for it.
 //
-// A coordinator's document is there before it blocks anybody, and until everybody is let in again. So a section without
-// one is nobody's.
+// A coordinator's document exists from before it blocks the first shard until it has unblocked the last one. A critical
+// section without such a document has therefore been left behind.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -14,14 +15,15 @@
 
 enum { LOOK_MS = 2000, ANSWER_MS = 5000 };
 
-// "dropCollection/<uuid>", not a migration's session.
+// Returns true for an owner such as "dropCollection/<uuid>", and false for a migration's session id.
 static bool is_of_ddl(const char *owner) {
   return strchr(owner, '/') != NULL;
 }
 
 static bool has_owner(struct arena *a, const bson_t *reply, const char *owner) {
   bson_t cursor, batch, id;
-  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true; // not understood
+  // Keep the section if the reply is malformed.
+  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
   for (bson_iter_t it = doc_iter(&batch); bson_iter_next(&it);) {
     uint8_t uuid[16];
     const bson_t *doc = ITER_DOC(&it);
@@ -32,11 +34,11 @@ static bool has_owner(struct arena *a, const bson_t *reply, const char *owner) {
   return false;
 }
 
-// *held: some shard has the operation. err: one did not say.
+// Sets *held if any shard has the owner's coordinator document. Fails if a shard does not reply.
 static bool ask_all(struct operation *op, struct shard *sh, const char *owner, bool *held, struct error *err) {
   struct shard_list all;
   bson_t *find = ARENA_BCON(op->arena, "find", BCON_UTF8(strchr(DDL_NS, '.') + 1));
-  BCON_APPEND(find, "readConcern", "{", "level", "majority", "}"); // not what a primary of the past remembers
+  BCON_APPEND(find, "readConcern", "{", "level", "majority", "}"); // a deposed primary's data may be outdated
   // The reply must list all operations, because a missing one loses its critical section.
   BCON_APPEND(find, "projection", "{", "uuid", BCON_INT32(1), "}", "batchSize", BCON_INT32(INT32_MAX), "singleBatch",
               BCON_BOOL(true));
@@ -62,7 +64,7 @@ static bool end_leftover(struct operation *op, struct shard *sh, const char *ns,
   struct write *w = write_begin(op, sh->node.repl);
   if (!local_lock(op, &sh->node, w, SECTIONS_NS, &id, err)) return false;
   n = metadata_find_ns(sh->metadata, ns);
-  if (!n || n->section.entered != entered || !n->section.owner) { // another operation came for it meanwhile
+  if (!n || n->section.entered != entered || !n->section.owner) { // the section has ended or changed hands meanwhile
     write_abandon(w);
     return true;
   }

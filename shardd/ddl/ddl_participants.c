@@ -1,8 +1,8 @@
-// What DDL coordinators ask of every shard. Each command is idempotent: a coordinator that goes on after a crash
-// repeats it.
+// The commands that a DDL coordinator sends to its participants. Each command is idempotent, because a coordinator
+// repeats it when it resumes after a crash.
 //
-// Invariant: when one is answered no earlier attempt at it is still at work (it would block a name again that nobody
-// unblocks any more): each runs in an operation of its own, which the attempts join.
+// Invariant: when a command replies, no earlier attempt of it is still running. Such an attempt could block a namespace
+// again that the coordinator has already unblocked. Each command therefore runs as one job, which all attempts join.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -23,12 +23,12 @@ static bool need_namespace(const struct request *r, struct error *err) {
 
 // --- blocking ---
 
-// A migration that runs is ended, or waited for when it is in its critical section; one that begins later waits for the
-// section.
+// Enters and stores the critical section. It first aborts a running migration, or waits for it if it is in its own
+// critical section. A migration that starts later waits for this section.
 static bool block(struct operation *op, struct shard *sh, const char *ns, const char *owner, struct error *err) {
   if (!migrations_hold(op, sh->migrations, ns, true, err)) return false;
-  // invariant: what became of an earlier primary's migrations is found out, by this refresh, while the config server
-  // still knows the collection by the name that they have in the log
+  // Invariant: the refresh decides the migrations of an earlier primary while the config server still knows the
+  // collection by the name in their coordinator documents.
   bool ok = metadata_refresh(op, sh->metadata, ns, err) && catalog_await_transactions(op, &sh->node, ns, err) &&
             section_enter(op, sh, ns, owner, owner, true, err);
   migrations_release(sh->migrations, ns);
@@ -38,7 +38,8 @@ static bool block(struct operation *op, struct shard *sh, const char *ns, const 
   return false;
 }
 
-// Metadata of after the change before anyone is let in again; where it cannot be had now, who comes next gets it.
+// Refreshes the metadata before it leaves the critical section, so that waiting requests see the change. If the refresh
+// fails, the metadata stays unknown, and the next request refreshes it.
 static bool unblock(struct operation *op, struct shard *sh, const char *ns, const char *owner, struct error *err) {
   bson_value_t id = value_str(ns);
   metadata_renew(op, sh->metadata, ns, "a change of the collection");
@@ -69,7 +70,8 @@ static bool create_here(struct request *r, bson_t *reply, struct error *err) {
   return local_collection_ensure(r->op, shard_of(r), &plan, err);
 }
 
-// The database's primary shard serves a name that has no tracked collection.
+// Sends the records of retryable writes on `ns` to the database's primary shard, because that shard serves a namespace
+// once it has no tracked collection.
 static bool return_records(struct request *r, const char *ns, struct error *err) {
   const char *primary = doc_str(r->body, "primary", NULL);
   return !primary || retry_records_send_to(r->op, shard_of(r), ns, primary, err);
@@ -106,9 +108,9 @@ static bool rename_here(struct request *r, bson_t *reply, struct error *err) {
   if (!doc_uuid(r->body, "uuid", uuid)) return error_set(err, ERR_NoSuchKey, "Missing required field 'uuid'");
   if (!check_still_blocked(r, to, err)) return false;
   const struct collection *c = store_collection_by_uuid(sh->node.store, uuid);
-  bool here = c && !strcmp(c->ns, r->coll); // else this shard has none of it, or did it before
+  bool here = c && !strcmp(c->ns, r->coll); // false if this shard has no part of it, or has already renamed it
   if (here && !ddl_rename(&d, r->coll, to, true, err)) return false;
-  // A target that this shard has without having any of the source.
+  // Drop the old target if it remains, which happens on a shard that has no part of the source.
   struct collection *target = store_collection(sh->node.store, to);
   if (target && memcmp(target->uuid, uuid, 16) != 0 && !local_collection_drop(r->op, sh, to, target->uuid, err))
     return false;
@@ -135,7 +137,7 @@ static bool check_same_database(struct request *r, struct error *err) {
 
 static bool drop_database_here(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
-  // What is not tracked is the primary shard's alone: it tells of that.
+  // Only the primary shard stores untracked collections, so only it logs change events for their drops.
   struct ddl d = {
       .op = r->op, .node = &sh->node, .quiet = strcmp(doc_str(r->body, "primary", sh->name), sh->name) != 0};
   if (!r->coll || strchr(r->coll, '.')) return error_set(err, ERR_InvalidNamespace, "Invalid database name");

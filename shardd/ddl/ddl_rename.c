@@ -1,15 +1,16 @@
-// renameCollection, led by the source database's primary shard. In order, each step idempotent:
-//   1 {coordinator document}
-//   2 every shard blocks both names
-//   3 what was checked before is checked again, also on every shard; where it does not hold: 7, 8
-//   4 {document: decided}; an abandoned rename continues at step 7 instead (rule F2 of ddl_run.h)
-//   5 the config server gives a tracked source the new name (and another epoch), and forgets the target
-//   6 every shard renames what it has of the source, and drops in the same entry what it has of the target
-//   7 every shard lets requests in again
-//   8 {document removed}
+// renameCollection, which the source database's primary shard coordinates. Each step is idempotent, and braces mark one
+// log entry.
+// 1. {coordinator document}
+// 2. Every shard blocks both namespaces.
+// 3. The earlier checks are repeated, and every shard runs its own. If one fails, the rename continues at step 7.
+// 4. {coordinator document, decided} An abandoned rename continues at step 7 instead (rule F2 of ddl_run.h).
+// 5. The config server gives a tracked source its new name and a new epoch, and removes the target's metadata.
+// 6. Every shard renames its part of the source, and drops its part of the target in the same entry.
+// 7. Every shard unblocks both namespaces.
+// 8. {coordinator document removed}
 //
-// Invariant: who looks at the target finds its old documents (before 2) or the new ones (after 7), all of them:
-// requests wait in between, and what a router asks of several shards under the old version is refused after it.
+// Invariant: a reader of the target sees either all of its old documents (before step 2) or all of the new ones (after
+// step 7). Requests wait between those steps, and afterwards the shards reject any request with the old version.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -26,7 +27,7 @@
 
 #define RENAME "renameCollection"
 
-// --- what is under a name ---
+// --- Looking up the source and the target ---
 
 struct found {
   bool exists, tracked, sharded, is_view;
@@ -147,7 +148,8 @@ static bool check_here(struct request *r, bson_t *reply, struct error *err) {
          rename_condition_check_target(&condition, to, target, err);
 }
 
-// Steps 3 and 4. refused: it is not to be done. *doc: the document from then on.
+// Performs steps 3 and 4. Sets *refused if the rename must not happen. Otherwise it replaces *doc with the decided
+// document.
 static bool decide(struct operation *op, struct shard *sh, const char *from, const char *to, const uint8_t uuid[16],
                    const bson_t **doc, struct error *refused, struct error *err) {
   struct found source, target;
@@ -201,8 +203,8 @@ bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, c
 
 // --- the command ---
 
-// Both names must be of databases that this shard leads, or the collection's data could not stay where it is. The
-// caller has the locks of both, so this remains so.
+// Checks that this shard is the primary shard of both databases, because the collection's data stays where it is. The
+// result remains valid, because the caller holds the DDL locks of both namespaces.
 static bool check_databases(struct operation *op, struct shard *sh, const char *from, const char *to, bool sharded,
                             struct error *err) {
   const char *a = namespace_database(op->arena, from), *b = namespace_database(op->arena, to);

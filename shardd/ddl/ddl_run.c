@@ -1,4 +1,4 @@
-// The operations that commands on the catalog run in. See ddl_run.h.
+// See ddl_run.h.
 #include "shardd/ddl/ddl_run.h"
 
 #include <stdlib.h>
@@ -20,26 +20,26 @@
 #include "common/store/catalog/successor.h"
 #include "shardd/background.h"
 
-enum { LOOK_AFTER_MS = 2000 }; // how often who waits looks whether there is something to wait for
+enum { LOOK_AFTER_MS = 2000 }; // the interval at which a waiting request checks whether its job is stuck
 
 struct job {
   struct shard *sh;
   struct arena *arena;
   const struct command *command;
-  struct operation *op;   // while it runs
+  struct operation *op;   // NULL unless the job is running
   struct ddl_scope scope; // empty for a participant
   const char *db;
-  const bson_t *body, *wanted; // wanted: without what every attempt has anew
+  const bson_t *body, *wanted; // `wanted` is the body without the fields that differ between attempts
   ddl_job_fn fn;
   size_t waiters;    // the requests that await its result
   bool needs_waiter; // it is abandoned when the last of them leaves
   bool is_protected; // see ddl_protect()
-  bool closed;       // an equal command of another client is another one
+  bool closed;       // an identical command of another client may no longer join
   bool is_internal;  // a daemon has chosen its write concern, for example for a shard key rule
   bool done;
   bson_t *reply;
   uint64_t event_time;
-  struct error err; // code 0: it went well
+  struct error err; // code 0 = success
   struct event ended;
   size_t refs;
   struct job *next;
@@ -47,7 +47,7 @@ struct job {
 };
 
 struct ddl_jobs {
-  struct job *first; // that run
+  struct job *first; // the list of running jobs
 };
 
 struct ddl_jobs *ddl_jobs_new(void) {
@@ -60,7 +60,7 @@ void ddl_jobs_free(struct ddl_jobs *j) {
 
 static void unref(struct job *j) {
   if (--j->refs) return;
-  arena_free(j->arena); // with it the job
+  arena_free(j->arena); // this also frees the job
 }
 
 static void forget(struct ddl_jobs *all, const struct job *j) {
@@ -110,8 +110,9 @@ bool ddl_continue_unattended(struct operation *op, struct shard *sh, struct erro
   return true;
 }
 
-// invariant: the answer to a command that may be sent again is in the log before anybody has it. (Most are written with
-// the change itself; this is for those that found nothing to do, and who joined another one's.)
+// Stores the reply of a retryable command, unless it is already stored. Invariant: such a reply is in the log before
+// any request receives it. Most commands store it in the entry of their change, so this function serves the commands
+// that changed nothing and the requests that joined another client's job.
 static bool note_done(struct operation *op, struct shard *sh, const bson_t *body, const bson_t *reply,
                       struct error *err) {
   uint8_t key[16];
@@ -219,7 +220,7 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
   struct shard *sh = shard_of(r);
   struct arena *a = arena_new();
   struct job *j = arena_zalloc(a, sizeof *j);
-  bson_t *body = DOC_WITHOUT(a, r->body, "writeConcern"); // the job must not wait for it under a DDL lock
+  bson_t *body = DOC_WITHOUT(a, r->body, "writeConcern"); // the job must not await a write concern under a DDL lock
   *j = (struct job){.sh = sh,
                     .arena = a,
                     .command = r->command,

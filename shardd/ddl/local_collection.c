@@ -1,4 +1,4 @@
-// Creating, completing and dropping a collection of this shard on another daemon's word.
+// See local_collection.h.
 #include "shardd/ddl/local_collection.h"
 
 #include <string.h>
@@ -38,7 +38,7 @@ void collection_plan_append(bson_t *to, const struct collection *c) {
   BSON_APPEND_DOCUMENT(to, "shardKey", c->shard_key);
 }
 
-// --- indexes that are not those of the other shard ---
+// --- Outdated indexes and options ---
 
 static bool is_stale(const bson_t *specs, const struct index *i) {
   for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
@@ -66,8 +66,8 @@ static bool has_stale_options(const struct collection *c, const struct collectio
   return c && !doc_equal_bytes(c->options, plan->options);
 }
 
-// Who drops an index, or changes options, asks the shards that have chunks: one that had none at that time still has
-// what was before.
+// Replaces outdated options, and drops outdated indexes if `indexes` is set. dropIndexes and collMod go to the shards
+// that have chunks, so a shard that had none at that time still has the old definition.
 static bool drop_what_is_stale(struct operation *op, struct shard *sh, const struct collection_plan *plan, bool indexes,
                                struct error *err) {
   struct ddl d = {.op = op, .node = &sh->node, .quiet = true};
@@ -110,7 +110,7 @@ bool local_collection_ensure(struct operation *op, struct shard *sh, const struc
                                  .shard_key = plan->shard_key,
                                  .indexes = plan->indexes};
   struct create_indexes_result ignored;
-  // A view of this name is of a time when this was the database's primary shard.
+  // A view with this name is left over from a time when this shard was the database's primary shard.
   const struct collection *before = store_view(sh->node.store, plan->ns);
   if (before && memcmp(before->uuid, plan->uuid, 16) != 0 &&
       !local_collection_drop(op, sh, plan->ns, before->uuid, err))

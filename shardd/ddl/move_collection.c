@@ -1,10 +1,10 @@
-// moveCollection: an unsharded collection goes to another shard, as one chunk and by a migration (donor.h):
-// reads and writes go on until its short critical section.
+// moveCollection moves an unsharded collection to another shard by migrating it as one chunk (donor.h). Reads and
+// writes continue until the migration's short critical section.
 //
-// Led by the database's primary shard, in two steps. The config server gets to know the collection where it is, with
-// one chunk from MinKey to MaxKey that is never split; then the owner donates that chunk. Nothing else has to be
-// recorded: between the steps, and whoever ends during them, the collection is whole on one of the two shards, and the
-// command can be given again.
+// The database's primary shard coordinates two steps. First, the config server starts to track the collection on its
+// current shard, with one chunk from MinKey to MaxKey that is never split. Then the owner donates that chunk. No
+// coordinator document is needed: whichever daemon fails, the whole collection is on one of the two shards, and the
+// client can repeat the command.
 #include "shardd/ddl/move_collection.h"
 
 #include <string.h>
@@ -22,18 +22,18 @@
 enum {
   MOVE_TIMEOUT_MS = 6 * 60 * 60 * 1000,
   RETRY_MS = 200,
-  AWAY_MS = 2 * 60 * 1000, // a shard of which nobody answers so long is not waited for
+  AWAY_MS = 2 * 60 * 1000, // the move fails if no member of a shard has replied for this long
 };
 
 struct move {
   struct request *r;
   struct shard *sh;
   const char *ns, *to;
-  bool at_once;                    // the caller has entered, and others wait for it
-  const char *from;                // where it is
-  bool tracked;                    // false: the config server does not know it
-  struct chunk_version generation; // when it is tracked
-  int64_t away_since_ms;           // loop time; 0 = all answered when asked last
+  bool at_once;                    // the caller has called ddl_enter(), and other requests are waiting for it
+  const char *from;                // the shard that stores the collection now
+  bool tracked;                    // the collection is in config.collections
+  struct chunk_version generation; // valid if `tracked` is set
+  int64_t away_since_ms;           // the loop time since which the attempts have found a shard unreachable, or 0
   bool aborted;                    // by abortMoveCollection
   bool asked;                      // an owner has received the request, so no earlier move can undo it
   struct move *next;
@@ -75,7 +75,7 @@ static bool tell_config(struct operation *op, const struct move *m, const struct
 static bool find_owner(struct operation *op, struct move *m, struct error *err);
 
 static bool track_entered(struct operation *op, struct move *m, struct error *err) {
-  return find_owner(op, m, err) && // once more, now that nothing changes it
+  return find_owner(op, m, err) && // again, now under the DDL lock
          (m->tracked || tell_config(op, m, store_collection(m->sh->node.store, m->ns), err));
 }
 
@@ -96,13 +96,13 @@ static bool ask_owner(struct operation *op, const struct move *m, struct error *
   BSON_APPEND_DOCUMENT(cmd, "max", id_key(op->arena, BSON_TYPE_MAXKEY));
   BSON_APPEND_OID(cmd, "epoch", &m->generation.epoch);
   doc_append_ts(cmd, "collectionTimestamp", m->generation.timestamp);
-  BSON_APPEND_INT32(cmd, "forceJumbo", 1); // whatever its size
+  BSON_APPEND_INT32(cmd, "forceJumbo", 1); // move the chunk regardless of its size
   append_majority(cmd);
   return peer_call(op, m->sh, m->from, "admin", cmd, MOVE_TIMEOUT_MS, false, NULL, err) ||
          error_prefix(err, "Failed to move %s to shard %s", m->ns, m->to);
 }
 
-// --- the whole ---
+// --- Running the steps ---
 
 static bool find_owner_in(struct operation *op, struct move *m, const struct routing *r, struct error *err) {
   const struct collection *c = store_collection(m->sh->node.store, m->ns);
@@ -126,7 +126,8 @@ static bool find_owner(struct operation *op, struct move *m, struct error *err) 
   return ok;
 }
 
-// A shard that is busy with another migration, or has no primary just now; an index that was made meanwhile.
+// Returns true for a temporary error. For example, a shard is busy with another migration or has no primary, or a new
+// index has interrupted the migration.
 bool collection_move_passes(const struct error *err) {
   return err->code == ERR_ConflictingOperationInProgress || err->code == ERR_FailedToSatisfyReadPreference ||
          error_is_network(err->code) || error_is_retriable(err->code) || error_is_interruption(err->code) ||
@@ -146,7 +147,7 @@ static bool is_worth_waiting(struct operation *op, struct move *m, const struct 
 static bool move_step(struct operation *op, void *move, bool *more, struct error *err) {
   struct move *m = move;
   if (!find_owner(op, m, err)) return false;
-  bool there = !strcmp(m->from, m->to); // possibly by an attempt whose answer was lost
+  bool there = !strcmp(m->from, m->to); // an attempt whose reply was lost may have moved it
   // The owner may still be running a migration for an earlier primary of this shard, so it is asked even then (rule F2).
   *more = !there || (m->tracked && !m->asked);
   if (!*more) return true;
@@ -202,7 +203,7 @@ static bool move_collection(struct request *r, bson_t *reply, struct error *err)
 
 // --- abortMoveCollection ---
 
-// On the donor. One in its critical section is waited for.
+// Aborts the collection's migration on its donor, or waits for the migration if it is in its critical section.
 static bool interrupt_move(struct request *r, bson_t *reply, struct error *err) {
   struct migrations *all = shard_of(r)->migrations;
   if (!request_needs_collection(r, err) || !migrations_hold(r->op, all, r->ns, true, err)) return false;
@@ -238,7 +239,7 @@ static bool abort_move(struct request *r, bson_t *reply, struct error *err) {
   }
   if (!x.to) return none_to_abort(r, err);
   BSON_APPEND_UTF8(cmd, "_shardsvrInterruptMove", r->coll);
-  while (is_aborting(x.sh, x.ns)) // again, for the order to move may still have been on its way
+  while (is_aborting(x.sh, x.ns)) // repeated, because the move's request may reach the donor later
     if (!find_owner(r->op, &x, err) || !peer_call(r->op, x.sh, x.from, r->db, cmd, PEER_TIMEOUT_MS, true, NULL, err) ||
         !op_sleep(r->op, RETRY_MS, err))
       return false;

@@ -4,11 +4,11 @@
 
 #include "shardd/shard.h"
 
-// On the database's primary shard, for request r, which names the database's version. err NamespaceNotFound: there is
-// no unsharded collection of this name.
+// Moves an unsharded collection to the shard `to`. Call it on the database's primary shard, with a request that carries
+// the database's version. Fails with NamespaceNotFound if there is no unsharded collection with this name.
 bool collection_move(struct operation *op, struct request *r, const char *ns, const char *to, struct error *err);
-// The same for a caller that is in ddl_enter() for the database and cannot wait: what is in the way is an error, for
-// which collection_move_passes() is true.
+// Like collection_move(), but for a caller that has called ddl_enter() for the database and cannot wait. A temporary
+// obstacle makes it fail with an error for which collection_move_passes() returns true.
 bool collection_move_at_once(struct operation *op, struct request *r, const char *ns, const char *to,
                              struct error *err);
 bool collection_move_passes(const struct error *err);

@@ -1,18 +1,18 @@
-// movePrimary, led by the shard that is the database's primary:
-//   1 its unsharded collections that are here go to the new primary, by migrations (move_collection.h)
-//   2 requests for the database wait here; what was on its way is applied, and collections that were made during 1 go,
-//     too (is something in the way: again from 1)
-//   3 the new primary gets to know the database's other collections, without their documents
-//   4 {coordinator document}: from here on it only goes forward
-//   5 the config server's commit
-//   6 {document removed}, and who waited learns to ask the new primary
-//   7 the collections that were not tracked before are untracked again (untrack.h)
+// movePrimary, which the database's current primary shard coordinates:
+// 1. It migrates the unsharded collections that it stores to the new primary shard (move_collection.h).
+// 2. It blocks requests for the database, waits until earlier writes are applied, and moves the collections that were
+//    created during step 1. If a temporary error prevents that, it starts again at step 1.
+// 3. The new primary shard creates the database's other collections, without their documents.
+// 4. It logs the coordinator document. From here on, the operation only rolls forward.
+// 5. The config server commits the change.
+// 6. It removes the document and unblocks the database. The waiting requests are then routed to the new primary shard.
+// 7. The collections that were untracked before the move are untracked again (untrack.h).
 //
 // Invariants
-// - From 4 to 6 the config server knows each of the database's collections, and none can be created: nothing stays
-//   here that nobody would look for.
-// - A commit whose answer did not come may still be on its way. So nobody is told here whose the database is before
-//   what the document says is done (move_primary_settle()).
+// - From step 4 to step 6, all of the database's collections are tracked, and none can be created. No collection can
+//   therefore stay on this shard where routers would not find it.
+// - A commit without a reply may still be in flight. This shard therefore completes the recorded operation before it
+//   refreshes the database's metadata (move_primary_settle()).
 #include "shardd/ddl/move_primary.h"
 
 #include <string.h>
@@ -56,7 +56,7 @@ static bool add_name(void *ctx, struct collection *c) {
   return true;
 }
 
-// All of them: a database's primary shard knows also those of which it has no documents.
+// Lists all collections of the database. Its primary shard has each of them, even if it owns none of its documents.
 static struct names list_collections(struct arena *a, struct shard *sh, const char *db) {
   struct names l = {.arena = a, .prefix = arena_printf(a, "%s.", db)};
   store_each_collection(sh->node.store, add_name, &l);
@@ -89,7 +89,7 @@ static bool is_one_of(const bson_t *const *docs, size_t n, const char *ns) {
   return false;
 }
 
-// Those that the config server does not know, while no more can be made.
+// Moves the collections that are still untracked. The database is blocked, so no further ones can be created.
 static bool hand_over_rest(struct operation *op, const struct move_primary *m, struct error *err) {
   const bson_t **tracked;
   size_t n;
@@ -136,7 +136,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *db, 
   return ddl_send_to_config(op, sh, cmd, NULL, err);
 }
 
-// The new primary shard has them now.
+// Drops the database's views, which the new primary shard has by now.
 static bool drop_views(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   struct names l = list_collections(op->arena, sh, db);
   for (size_t i = 0; i < l.n; i++) {
@@ -160,7 +160,7 @@ bool ddl_resume_move_primary(struct operation *op, struct shard *sh, const char 
 bool move_primary_settle(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   bson_value_t id;
   const bson_t *doc;
-  struct error refused; // then the database is still this shard's, as the config server will say
+  struct error refused; // ignored: the database stays here, as the refresh will find
   doc_value(ddl_document(op->arena, db, MOVE_PRIMARY), "_id", &id);
   return !local_find_id(&sh->node, op->arena, DDL_NS, &id, &doc) ||
          ddl_resume_move_primary(op, sh, db, doc, &refused, err);
@@ -176,9 +176,10 @@ static bool go_forward(struct operation *op, const struct move_primary *m, const
   return true;
 }
 
-// --- the whole ---
+// --- Running the steps ---
 
-// While requests wait. *done false: something is in the way of the rest.
+// Performs steps 2 to 6 while the database is blocked. Clears *done if a temporary error has prevented a move in step
+// 2.
 static bool switch_blocked(struct operation *op, const struct move_primary *m, const struct database_version *v,
                            bool *done, struct error *err) {
   if (!ddl_turn_away(op, m->sh, m->db, err)) return false;

@@ -4,8 +4,8 @@
 
 #include "shardd/ddl/ddl_coordinator.h"
 
-// Completes a change of the database's primary whose outcome is not known here. To be called by this shard's primary
-// before it reads from the config server who the database's primary is. err: the config server could not be asked.
+// Completes a movePrimary whose outcome this shard does not know. This shard's primary must call it before it reads the
+// database's primary shard from the config server. Fails if the config server is unavailable.
 bool move_primary_settle(struct operation *op, struct shard *sh, const char *db, struct error *err);
 
 #endif

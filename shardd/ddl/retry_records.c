@@ -132,7 +132,8 @@ static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   bson_t records;
   if (!shard_require_identity(shard_of(r), err)) return false;
   if (!doc_doc(r->body, "records", &records)) return error_set(err, ERR_NoSuchKey, "Missing required field 'records'");
-  // A nearly full disk must not block a drop, which may be the way to free the space. It takes markers, which are few.
+  // A nearly full disk must not block a drop, which may be the way to free the space. The shard then stores only
+  // markers, which are few.
   bool full = !write_admit(r->op, n->repl, err);
   if (full && err->code != ERR_OutOfDiskSpace) return false;
   struct map *added = map_in_arena(r->op->arena);

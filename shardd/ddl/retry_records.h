@@ -16,10 +16,10 @@
 // A member sends a record to a shard only once. That is safe because the recipient commits the record before it replies,
 // and keeps it without a shard key for as long as a retry is valid.
 //
-// A session's next write removes the records of its earlier ones, although an attempt of those can still be on its way.
-// Migrations and resharding therefore send a record or a marker for every recent session (session_scan_range()). The other
-// commands send nothing for a session whose latest write on this shard named another namespace. A delayed attempt of that
-// session can then run on the next collection with the name.
+// A session's next write removes the records of its earlier ones, although an attempt of an earlier write can still be
+// in flight. Migrations and resharding therefore send a record or a marker for every recent session
+// (session_scan_range()). The other commands send nothing for a session whose latest write on this shard named another
+// namespace. A delayed attempt of that session can then run on the next collection with the name.
 #ifndef SHARDLET_SHARDD_RETRY_RECORDS_H
 #define SHARDLET_SHARDD_RETRY_RECORDS_H
 

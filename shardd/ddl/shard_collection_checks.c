@@ -1,4 +1,4 @@
-// The checks of shardCollection, with MongoDB's texts.
+// The checks of shardCollection, with MongoDB's error messages.
 #include "shardd/ddl/shard_collection_checks.h"
 
 #include <string.h>
@@ -64,7 +64,7 @@ static bool check_time_series(const struct shard_collection *x, const bson_t *op
   return time_series_check_shard_key(&series, x->key.pattern, err);
 }
 
-// --- what is tracked already ---
+// --- Collections that are already tracked ---
 
 bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, struct shard_collection *x,
                                     const struct routing *r, bool *done, const char **elsewhere, struct error *err) {
@@ -75,7 +75,7 @@ bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, str
     struct chunk c;
     chunk_map_find(r->chunks, bound_point(a, shard_key_global_min(chunk_map_key(r->chunks), a)), &c);
     if (strcmp(c.shard, sh->name) != 0) *elsewhere = arena_strdup(a, c.shard);
-    return true; // its one chunk is replaced
+    return true; // sharding will replace its single chunk
   }
   if (!shard_key_equal_patterns(r->collection.key, x->key.pattern) || r->collection.unique != x->unique)
     return error_set(err, ERR_AlreadyInitialized,
@@ -91,7 +91,8 @@ bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, str
 
 // --- the collection ---
 
-// Shard keys compare strings byte by byte: that has to be said of a collection that does not.
+// Shard keys compare strings byte by byte. If the collection has another default collation, the request must therefore
+// specify the simple collation explicitly.
 static bool check_collation(struct arena *a, const struct shard_collection *x, const struct collection *c,
                             struct error *err) {
   if (!c->collation_spec) return true;
@@ -115,7 +116,8 @@ static bool check_options(const struct shard_collection *x, const struct collect
   return true;
 }
 
-// Uniqueness can only be kept within a shard: every unique index must begin with the shard key, or _id.
+// Checks that every unique index begins with the shard key or with _id, because uniqueness can be enforced only within
+// a shard.
 static bool check_unique_indexes(struct arena *a, const struct shard_collection *x, const struct collection *c,
                                  struct error *err) {
   for (size_t i = 1; x->enforce_uniqueness_check && i < c->n_indexes; i++) {

@@ -1,7 +1,7 @@
 // Writes config.cache.*.
 //
-// A few changed rows are one entry. More go in batches, between a collection row with `refreshing: true` and one with
-// false: who reads meanwhile reads again.
+// A few changed rows are written in one log entry. A larger change is written in batches, while the collection's row
+// has `refreshing: true`. A secondary that finds this flag reads the rows again later.
 #include "shardd/metadata/cache_writer.h"
 
 #include <stdlib.h>
@@ -16,10 +16,10 @@
 #include "shardd/migration/migration_documents.h"
 
 enum {
-  ENTRY_ROWS = 64, // changed chunks that still go into one entry, with whatever else is in it
+  ENTRY_ROWS = 64, // the most changed chunks that one entry takes, besides its other changes
 };
 
-// --- what is written, and what is newer ---
+// --- Comparing the stored rows with the routing table ---
 
 struct cached {
   bool exists, refreshing;
@@ -87,13 +87,13 @@ static bool put_collection(struct operation *op, struct shard *sh, struct write 
   BSON_APPEND_BOOL(row, "refreshing", refreshing);
   BSON_APPEND_OID(row, "epoch", &t->epoch);
   doc_append_ts(row, "timestamp", t->timestamp);
-  // Of a cache that is being written the version is not reached yet: a crash here must not leave it looking complete.
+  // Omit the version until all rows are written, so that an incomplete cache cannot look complete after a crash.
   if (!refreshing) doc_append_ts(row, "lastRefreshedCollectionVersion", chunk_version_lastmod(&v));
   if (t->unsplittable) BSON_APPEND_BOOL(row, "unsplittable", true);
   return local_put(&sh->node, w, CACHE_COLLECTIONS_NS, row, err);
 }
 
-// Cached chunks that begin inside [min, max) are superseded by it.
+// Deletes the cached chunks that begin inside the row's range, because the row supersedes them.
 static bool delete_covered(struct operation *op, struct shard *sh, struct write *w, const char *ns,
                            const struct row *row, struct error *err) {
   bson_t *filter =
@@ -235,8 +235,8 @@ void cache_flush_soon(struct shard *sh, const char *ns) {
   background_start(sh, "cacheWriter", flush_in_background, f);
 }
 
-// Whether the row says what is known. A secondary forgets what it knows whenever the row is written, and asks for it to
-// be written when it knows nothing: what is there already must not be written again.
+// Returns true if the stored row equals the cached metadata. Such a row must not be written again: a secondary discards
+// its metadata whenever the row is written, and would then request yet another write.
 static bool database_is_cached(struct shard *sh, struct arena *a, const char *db, const struct db_metadata *d) {
   const bson_t *row;
   bson_value_t id = value_str(db);
@@ -267,7 +267,7 @@ bool cache_flush_database(struct operation *op, struct shard *sh, const char *db
 
 bool cache_forget_database(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   bson_value_t id = value_str(db);
-  if (!mutex_lock(op, &sh->cache_writing, err)) return false; // a row of before the block is written by then
+  if (!mutex_lock(op, &sh->cache_writing, err)) return false; // waits for a flush that began before the block
   bool ok = local_delete_now(op, &sh->node, CACHE_DATABASES_NS, &id, err);
   mutex_unlock(&sh->cache_writing);
   return ok;

@@ -12,12 +12,12 @@
 
 enum {
   SMALL_WRITE_BYTES = 4096,
-  SMALL_WRITE_SPARED_MS = 50, // of a brake
-  BRAKED_STATEMENTS = 250,    // a larger write waits for the brake once for each such number of statements
+  SMALL_WRITE_SPARED_MS = 50, // a small write's delay is this much shorter than brake_ms
+  BRAKED_STATEMENTS = 250,    // a larger write waits brake_ms once for each such number of statements
   BRAKED_BYTES = 1 << 20,     // or of bytes
   BRAKE_CHECK_MS = 25,        // a waiting write notices a released brake after this time
-  NEWCOMER_MS = 25,           // of a transaction before it is turned away: clients begin again at once
-  BRIEF_MS = 1000,            // of a transaction
+  NEWCOMER_MS = 25,           // the delay before a new transaction is rejected, because its client retries at once
+  BRIEF_MS = 1000,            // the longest wait of a transaction's statement
   WAIT_UNKNOWN_MS = 5000,     // for a migration whose commit's outcome is unknown
   WAIT_MS = 30000,            // for any section; the client then gets ExceededTimeLimit, which its driver may retry
 };
@@ -34,8 +34,9 @@ static void raise_section(struct critical_section *s, const char *owner, const c
   s->unknown_since_ms = 0;
 }
 
-// Everything evaluated under the namespace's lock before this call is applied when it returns.
-// A move fails rather than end a transaction, and may be tried again; other changes of the placement are asked for.
+// Waits until all writes that hold the namespace lock are applied. If `moves` is set, the wait fails rather than abort
+// a transaction, because a migration can be tried again. Other changes of placement were requested explicitly, so they
+// take precedence.
 static bool drain(struct operation *op, struct shard *sh, const char *ns, bool moves, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   if (moves) write_yields_to_transactions(w);
@@ -74,7 +75,7 @@ bool section_enter(struct operation *op, struct shard *sh, const char *ns, const
   metadata_pin(n);
   bool ok = await_other_owner(op, n, owner, err);
   if (ok) {
-    bool held = claim(&n->section, owner, reason, reads); // invariant: the flag before the drain
+    bool held = claim(&n->section, owner, reason, reads); // invariant: the flag is set before drain()
     ok = drain(op, sh, ns, !reads, err);
     if (!ok && !held) section_leave(sh, ns, owner);
   }
@@ -123,7 +124,7 @@ bool section_blocks(const struct ns_metadata *n, bool write) {
   return n->section.owner && (write || n->section.reads);
 }
 
-// How much longer a wait that began at `since` may take.
+// Returns the milliseconds that remain for a wait that began at `since`.
 static int64_t remaining(const struct critical_section *s, int64_t since, int64_t now) {
   int64_t end = since + WAIT_MS;
   if (s->unknown_since_ms) {
@@ -161,7 +162,8 @@ bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool many
   int64_t end = loop_now_ms(op->loop) + BRIEF_MS;
   bool ok = true;
   metadata_pin(n);
-  // When it is closed the statement asks again, and is turned away.
+  // Stop waiting if the namespace is closed to new transactions. The statement then repeats its check, which rejects
+  // it.
   while (ok && (section_blocks(n, true) || (many && n->section.near && !n->section.closed))) {
     int64_t left = end - loop_now_ms(op->loop);
     bool timed_out = false;
@@ -198,7 +200,8 @@ static int64_t brake_for(struct write_size size, const struct critical_section *
   return s->brake_ms * (int64_t)BSON_MAX(delays, 1);
 }
 
-// The switch waits for open transactions, so they go on as soon as the namespace is closed to new ones.
+// Delays a write while a resharding throttles the namespace. A transaction continues as soon as the namespace is closed
+// to new ones, because the resharding's switch waits for the open transactions.
 static bool await_brake(const struct request *r, struct operation *op, const struct critical_section *s,
                         struct error *err) {
   struct write_size size = size_of_write(r);

@@ -1,12 +1,12 @@
-// Critical sections: while a namespace's placement changes, its writes wait here, then its reads, too.
+// Critical sections block a namespace while its placement changes. A section first blocks writes, and later reads too.
 //
-// Invariant: when section_enter() returns, every write to the namespace that was evaluated before is applied, and none
-// is evaluated until section_leave(). The flag is raised first; then the namespace lock is taken once exclusively,
-// which every write holds from its read to its apply. A write that was checked before the flag finds it in
-// node_hooks.still().
+// Invariant: when section_enter() returns, every earlier write to the namespace is applied, and no write is evaluated
+// until section_leave(). The function first sets the flag. It then takes the namespace lock exclusively for a moment,
+// and every write holds that lock from its read until it is applied. A write that passed its version check before the
+// flag was set finds the flag in node_hooks.still().
 //
-// A section that must outlive this primary has a document in config.collection_critical_sections, which the caller
-// writes in the entry where it belongs (section_document()); a step-up restores it before anything is served.
+// A section that must survive a failover has a document in config.collection_critical_sections (section_document()),
+// which the caller adds to one of its own log entries. A new primary restores these sections before it serves requests.
 #ifndef SHARDLET_SHARDD_CRITICAL_SECTION_H
 #define SHARDLET_SHARDD_CRITICAL_SECTION_H
 
@@ -14,35 +14,39 @@
 
 #define SECTIONS_NS "config.collection_critical_sections"
 
-// owner: unique for the holder; reason: for the error text, for example "{ moveChunk: \"a.b\" }". Waits while another
-// owner has it. The same owner again: only raises `reads`.
+// Enters the namespace's critical section, and waits while another owner holds it. `owner` identifies the holder
+// uniquely. `reason` appears in error messages, for example "{ moveChunk: \"a.b\" }". If the same owner enters again,
+// the call can only extend the section to reads.
 bool section_enter(struct operation *op, struct shard *sh, const char *ns, const char *owner, const char *reason,
                    bool reads, struct error *err);
 void section_block_reads(struct shard *sh, const char *ns, const char *owner);
 void section_restore(struct shard *sh, const char *ns, const char *owner, const char *reason, bool reads);
-// Wakes all who wait; nothing when it is not held by owner.
+// Leaves the section and wakes all waiters. Does nothing unless `owner` holds the section.
 void section_leave(struct shard *sh, const char *ns, const char *owner);
 void section_outcome_unknown(struct shard *sh, const char *ns, const char *owner, bool unknown);
 
 // Appends `criticalSections`, with {ns} for each section of a migration's donor. It is a hook of faults_extend_state().
 void sections_append_state(void *shard, bson_t *reply);
 
-// Whether the section holds up this kind of operation now.
+// Returns true if the section currently blocks this kind of operation.
 bool section_blocks(const struct ns_metadata *n, bool write);
-// Waits for its end. err: the operation's own deadline; ExceededTimeLimit after 5 s while a commit's outcome is
-// unknown, or after 30 s in any case. The router returns that error to the client.
+// Waits until the section ends. Fails at the operation's deadline, or with ExceededTimeLimit after 30 s, or after 5 s
+// while a commit's outcome is unknown. The router returns that error to the client.
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err);
-// The same for a transaction's statement, which always counts as a write. With `many`, it also waits while a section is
-// near (long_writes.h). It gives up after a second, because the section's holder may wait for the transaction's locks.
+// Like section_wait(), but for a statement of a transaction, which always counts as a write. With `many`, it also waits
+// while a section is about to begin (long_writes.h). It fails after a second, because the section's holder may be
+// waiting for the transaction's locks.
 bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool many, struct error *err);
 
-// For a write that meets a namespace which is braked or closed; n is pinned. newcomer: it is of a transaction that has
-// not written there on this shard. That one must not wait long, for it may be waited for on another shard: err
-// SnapshotUnavailable, with which its client begins again.
+// Delays a write while a resharding throttles the namespace (`brake_ms`) or has closed it to new transactions
+// (`closed`). The caller must have pinned `n`. `newcomer` means that the write belongs to a transaction that has not
+// yet written to the namespace on this shard. Such a transaction must not wait long, because another shard may be
+// waiting for it. In a closed namespace it therefore fails with SnapshotUnavailable, which makes its client start
+// again.
 bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
                       struct error *err);
 
-// {_id: ns, reason: {owner, text}, blockReads}
+// Returns the stored form of a section: {_id: ns, reason: {owner, text}, blockReads}.
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads);
 
 #endif

@@ -1,4 +1,5 @@
-// The state of metadata.h: namespaces and databases by name, their refresh, their users.
+// See metadata.h. The cache holds namespaces and databases by name, with their refresh state and the requests that use
+// them.
 #include "shardd/metadata/metadata.h"
 
 #include <stdlib.h>
@@ -14,9 +15,9 @@
 #include "shardd/metadata/metadata_secondary.h"
 
 enum {
-  IDLE_NAMESPACES = 20000, // entries without users or sections kept before the idle ones are dropped
-  LOAD_ATTEMPTS = 10,      // a table invalidated again while it was handed over is loaded again so often
-  SUCCESSOR_MS = 10000,    // an election takes less
+  IDLE_NAMESPACES = 20000, // at this number of entries, those without users or critical sections are dropped
+  LOAD_ATTEMPTS = 10,      // the limit on reloads if the result is invalidated before the caller can use it
+  SUCCESSOR_MS = 10000,    // how long a secondary waits for a new primary; an election takes less
 };
 
 struct metadata {
@@ -80,7 +81,7 @@ struct ns_metadata *metadata_find_ns(struct metadata *m, const char *ns) {
 struct ns_metadata *metadata_ns(struct metadata *m, const char *ns) {
   struct ns_metadata *n = metadata_find_ns(m, ns);
   if (n) return n;
-  // Names come from requests: what a client made up must not stay for ever.
+  // Clients can name any number of namespaces, so idle entries are dropped to limit the memory.
   if (map_count(m->namespaces) >= IDLE_NAMESPACES) map_each(m->namespaces, drop_if_idle, m);
   n = object_new(sizeof *n);
   n->ns = string_new("%s", ns);
@@ -225,7 +226,7 @@ static bool reset_ns(void *ctx, const void *key, size_t len, void *value) {
   if (n->section.owner) set_confirmed(n, NULL); // the change may have been committed (rule V8)
   routing_unref(n->base);
   n->base = NULL;
-  // Another primary may have moved its ranges away and back.
+  // Fail the running multi-document writes, because another primary may move their ranges away and back.
   for (struct access *u = n->users; u; u = u->next)
     if (u->many_since_ms) u->ended = ERR_InterruptedDueToReplStateChange;
   section_end(&n->section);
@@ -281,7 +282,7 @@ void metadata_step_down(struct metadata *m) {
 
 struct confirmation {
   struct metadata *m;
-  uint64_t seq; // of the entry that was loaded
+  uint64_t seq; // the `seq` of the entry to confirm
   char name[];  // a namespace or a database
 };
 
@@ -372,7 +373,8 @@ static void install(struct metadata *m, struct ns_metadata *n, struct routing *r
   confirm_table(m, n);
 }
 
-// Of the primary, when this member is not that; it may become it meanwhile.
+// Loads the routing table. A primary reads it from the config server, and any other member from its primary. The member
+// can become primary during the wait.
 static bool load_routing(struct operation *op, struct metadata *m, struct ns_metadata *n, struct routing **out,
                          struct error *err) {
   int64_t until = loop_now_ms(op->loop) + SUCCESSOR_MS + failover_time_ms;
@@ -428,7 +430,7 @@ void metadata_renew(struct operation *op, struct metadata *m, const char *ns, co
 
 bool metadata_advance(struct metadata *m, const char *ns, const struct routing *from, struct routing *next) {
   struct ns_metadata *n = metadata_find_ns(m, ns);
-  bool current = n && n->routing == from; // else it was forgotten since, or a refresh was faster
+  bool current = n && n->routing == from; // false if it was invalidated or refreshed meanwhile
   if (current)
     install(m, n, next);
   else
@@ -467,8 +469,8 @@ static bool load_database(struct operation *op, struct metadata *m, struct db_me
   bool exists = false, ok = read_database(op, m->sh, d->name, &t, &exists, err);
   if (!ok) refresh_share_failure(op, &d->refresh, err);
   if (!refresh_end(&d->refresh, ok)) return ok;
-  // invariant: that a collection is untracked is known for one version of its database. Under another primary it may
-  // have been sharded, of which only that one heard.
+  // Invariant: the fact that a collection is untracked holds for only one version of its database. The collection may
+  // have been sharded under another primary shard, and only that shard was notified.
   bool same = exists && database_version_equal(&d->version, &t.version);
   if (!same) forget_namespaces(m, d->name, true);
   free(d->primary);
@@ -502,7 +504,7 @@ bool metadata_load_database(struct operation *op, struct metadata *m, const char
   for (int i = 0; i < LOAD_ATTEMPTS; i++) {
     if (!metadata_refresh_database(op, m, db, err)) return false;
     const struct db_metadata *d = metadata_database(m, db);
-    if (!d) continue; // forgotten again before this fiber ran
+    if (!d) continue; // it was invalidated again before this fiber resumed
     *exists = d->exists;
     if (d->exists)
       *out = (struct database_type){
@@ -562,7 +564,7 @@ bool range_has_owner(const struct chunk_map *chunks, const char *shard, struct s
 }
 
 bool metadata_user_owns_part(const struct access *u, struct key min, struct key max) {
-  if (!u->owner_map) return true; // the collection was not tracked then: this shard had all of it
+  if (!u->owner_map) return true; // the collection was untracked, so this shard owned all of it
   return range_has_owner(u->owner_map, u->shard, (struct shard_point){min}, max);
 }
 

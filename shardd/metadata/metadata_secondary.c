@@ -1,4 +1,4 @@
-// A secondary's metadata: asks the primary to write what is true now, waits until that is applied here, reads it.
+// See metadata_secondary.h.
 //
 // A primary that does not answer leaves the secondary without new metadata. It then serves only the versioned reads
 // for which its metadata is still known.
@@ -10,7 +10,7 @@
 
 enum {
   FLUSH_TIMEOUT_MS = 30000,
-  READ_ATTEMPTS = 10, // the primary writes a large table in several entries: read again until it is whole
+  READ_ATTEMPTS = 10, // the limit on reads while the primary is writing a large table in several entries
   READ_PAUSE_MS = 100,
   SUCCESSOR_PAUSE_MS = 50,
 };
@@ -70,7 +70,8 @@ static bool read_collection(struct routing *r, const bson_t *row, struct error *
   return true;
 }
 
-// All in one step, so that the rows fit together. *whole false: the primary is in the middle of writing them.
+// Reads all rows without yielding, so that they are consistent. Clears *whole if the primary has not finished writing
+// them.
 static bool read_cached(struct operation *op, struct shard *sh, struct routing *r, bool *whole, struct error *err) {
   const bson_t *row;
   *whole = true;

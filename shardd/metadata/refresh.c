@@ -1,7 +1,7 @@
-// One refresh at a time, by tickets.
+// Serializes refreshes with tickets.
 //
-// Who needs fresh metadata takes a ticket. A load that begins serves every ticket taken until then, so that any number
-// of waiters share the next load, and none is satisfied by a load that began before it asked.
+// An operation that needs fresh metadata takes a ticket. A load serves every ticket that was taken before it began. Any
+// number of waiters therefore share the next load, and none is satisfied by a load that began before its request.
 #include <utlist.h>
 
 #include "shardd/metadata/metadata.h"
@@ -54,7 +54,7 @@ bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool
 bool refresh_end(struct refresh *f, bool loaded) {
   f->running = false;
   event_signal(&f->ended);
-  // invariant: a refresh begun before an invalidation satisfies nobody
+  // Invariant: a refresh that began before an invalidation satisfies no waiter.
   if (!loaded || f->begun < f->floor) return false;
   f->served = f->begun;
   return true;

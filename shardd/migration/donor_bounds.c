@@ -1,5 +1,5 @@
-// Which range is moved: the bound that the request leaves open, and whether it is this
-// shard's.
+// Determines the range of a migration. It chooses the bound that the request omits, and checks that this shard owns the
+// range.
 #include "shardd/migration/donor.h"
 
 #include <string.h>
@@ -8,13 +8,14 @@
 #include "shardd/ranges/placement_checks.h"
 #include "shardd/ranges/split_scan.h"
 
-struct search { // the chunk that a missing min belongs to
+struct search { // the search for the chunk of a request that has only `max`
   struct key max;
   struct chunk *out;
   bool found;
 };
 
-// The chunk that ends at max, else the one that contains it: of those that touch it, the first.
+// Stops at the first chunk that ends at or after `max`. That is the chunk that ends at `max`, or else the one that
+// contains it.
 static bool ends_at_or_after(void *ctx, const struct chunk *c) {
   struct search *s = ctx;
   *s->out = *c;
@@ -34,7 +35,8 @@ static bool is_bound(struct operation *op, struct migration_donor *d, const bson
                    doc_text(op->arena, bound), d->request.ns, doc_text(op->arena, d->key.pattern));
 }
 
-// Max is missing: the first split point behind min, one chunk size away. Min is missing: the same from max downwards.
+// Finds the missing bound, which is the first split point one chunk size away from the given bound. The scan runs
+// upward from `min`, or downward from `max` if `from_max` is set.
 static bool find_other_bound(struct operation *op, struct migration_donor *d, struct collection *c, const bson_t *min,
                              const bson_t *max, bool from_max, const bson_t **bound, struct error *err) {
   struct split_spec spec = {
@@ -60,7 +62,7 @@ bool donor_find_bounds(struct operation *op, struct migration_donor *d, struct c
     chunk_for_max(r->chunks, op->arena, max, &chunk);
   const bson_t *chunk_min, *chunk_max;
   chunk_docs(r->chunks, op->arena, &chunk, &chunk_min, &chunk_max);
-  bool owned = !strcmp(chunk.shard, d->sh->name); // else the check below says so
+  bool owned = !strcmp(chunk.shard, d->sh->name); // if not, placement_check_in_chunk() reports it
   if (owned && !max && !find_other_bound(op, d, c, min, chunk_max, false, &max, err)) return false;
   if (owned && !min && !find_other_bound(op, d, c, chunk_min, max, true, &min, err)) return false;
   min = min ? min : chunk_min;
@@ -68,7 +70,7 @@ bool donor_find_bounds(struct operation *op, struct migration_donor *d, struct c
   if (key_compare(bound_key(op->arena, min), bound_key(op->arena, max)) >= 0)
     return error_set(err, ERR_InvalidOptions, "The range %s is empty", range_text(op->arena, min, max));
   if (!placement_check_in_chunk(op->arena, d->sh, r, min, max, &chunk, err)) return false;
-  // invariant: the commit names the version of the chunk that the migration started from
+  // Invariant: the commit names the version that the chunk had when the migration started.
   d->doc.before = d->collection_version;
   d->doc.before.major = chunk.major;
   d->doc.before.minor = chunk.minor;

@@ -1,4 +1,4 @@
-// The changed `_id`s of a moving range, from the stream of applied entries.
+// See donor_capture.h.
 #include "shardd/migration/donor_capture.h"
 
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include "common/store/catalog/description.h"
 #include "common/store/change_reader.h"
 
-enum { RECORD_OVERHEAD = 96 }; // of the map and the allocator, for the memory limit
+enum { RECORD_OVERHEAD = 96 }; // the overhead of the map and the allocator, which counts toward the memory limit
 
 struct kept_record {
   bson_t *record;
@@ -23,13 +23,13 @@ struct capture {
   const struct collection *collection; // borrowed; a change of its options or shard key aborts the migration
   struct key min, max;                 // in `keys`
   struct arena *keys, *scratch;
-  struct id_set known; // documents that the recipient has, or will be told of
+  struct id_set known; // the record ids of the documents that the recipient has or will receive
   struct map *changed; // encoded _id -> bson_t {_id}
-  struct map *batch;   // the same: what the present batch is made of
+  struct map *batch;   // the current batch, in the same form as `changed`
   bool whole, with_records;
   struct kept_record *first_record, **last_record; // in the order of the log
   size_t n_records, id_bytes, memory;
-  bool overrun;               // changes were left out, however much is taken since
+  bool overrun;               // changes were lost at the memory limit, so the capture stays invalid
   const char *catalog_change; // what happened to the collection, NULL = nothing
 };
 
@@ -115,7 +115,7 @@ static bool in_range(struct capture *c, const struct change *ch) {
   return in;
 }
 
-// One without a shard key may be of any range.
+// Keeps a record of a retryable write if it belongs to the range. A record without a shard key may belong to any range.
 static void keep_record(struct capture *c, const struct change *ch) {
   struct key key = ch->session.shard_key;
   if (!c->whole && key.data && (key_compare(key, c->min) < 0 || key_compare(key, c->max) >= 0)) return;
@@ -200,7 +200,7 @@ static bool take_first(void *ctx, const void *key, size_t len, void *value) {
 }
 
 void capture_begin_batch(struct capture *c) {
-  if (map_count(c->batch)) return; // the last one was full
+  if (map_count(c->batch)) return; // the previous batch still has changes that did not fit
   struct map *empty = c->batch;
   c->batch = c->changed;
   c->changed = empty;

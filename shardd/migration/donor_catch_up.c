@@ -1,4 +1,5 @@
-// The donor's step 4: watches the recipient until little enough is left to be transferred while writes wait.
+// The donor's step 4. It polls the recipient until the remaining changes are few enough to transfer while writes are
+// blocked.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -10,8 +11,9 @@
 
 enum {
   CATCH_UP_MS = 6 * 60 * 60 * 1000,
-  PROGRESS_MS = 1000,              // between two lines about it
-  LONG_WRITES_MS = 10 * 60 * 1000, // the longest wait for updates and deletes of many documents, with new ones let in
+  PROGRESS_MS = 1000, // the interval between two progress messages in the log
+  // The longest wait for multi-document updates and deletes while new ones may still start.
+  LONG_WRITES_MS = 10 * 60 * 1000,
   LONG_WRITES_POLL_MS = 20,
   CONNECT_MS = 1000,
   TALLY_MS = 100, // the time for the tally between two requests for the status
@@ -52,7 +54,7 @@ static bool ask_status(struct operation *op, struct migration_donor *d, const bs
   return true;
 }
 
-// Whether what is left is little enough to be transferred while writes wait.
+// Returns true if the remaining changes are few enough to transfer while writes are blocked.
 static bool caught_up(const struct migration_donor *d, const char *state) {
   int64_t left = cloner_untransferred(d->cloner);
   if (!strcmp(state, "steady") && left == 0) return true;

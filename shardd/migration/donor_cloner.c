@@ -12,8 +12,8 @@
 #include "shardd/ranges/shard_index.h"
 
 enum {
-  // A reply of the clone. They grow with what was sent, so that both sides of a small range work at the same time and a
-  // round trip does not matter to a large one.
+  // The smallest batch of the clone. Batches grow with the amount already sent. For a small range, donor and recipient
+  // thus work in parallel, and for a large range the round trips do not matter.
   CLONE_BATCH_MIN_BYTES = 192 * 1024,
 };
 
@@ -22,17 +22,17 @@ struct cloner {
   struct collection *collection; // referenced
   struct arena *arena;
   struct capture *capture;
-  struct scan *scan; // NULL when it is over
+  struct scan *scan; // NULL when the scan has finished
   struct key min, max;
   struct mutex busy;            // one call at a time
   int64_t bytes;                // sent by the clone so far
   struct session_scan *records; // NULL until the first ones are requested
-  bool records_read;            // all that there were; what is new is in the capture
+  bool records_read;            // the scan of the records has finished, and newer ones are in the capture
 };
 
 struct cloner *cloner_new(struct shard *sh, const struct cloner_spec *spec) {
   struct arena *a = arena_new();
-  struct cloner *c = arena_zalloc(a, sizeof *c); // in its own arena, which aligns it for the iterator
+  struct cloner *c = arena_zalloc(a, sizeof *c); // the arena provides the alignment that the iterator needs
   c->sh = sh;
   c->arena = a;
   c->collection = collection_ref(spec->collection);
@@ -67,7 +67,7 @@ int64_t cloner_untransferred(const struct cloner *c) {
 
 // --- the clone ---
 
-// The scan's error, or that of a collection that went away under it.
+// Returns true if the scan has failed, which also happens if its collection is dropped.
 static bool scan_failed(const struct error *err) {
   return err->code != 0;
 }
@@ -172,7 +172,8 @@ static bool fill_mods(struct operation *op, struct cloner *c, bson_t *reply, str
     if (deleted.bytes + reload.bytes >= (size_t)tunables.migration_batch_bytes ||
         !next_mod(c, a, &deleted, &reload, err))
       break;
-    if (!store_all_read(c->collection->store, unread, err)) return false; // it was not deleted
+    // An unreadable document must not be sent as deleted.
+    if (!store_all_read(c->collection->store, unread, err)) return false;
     arena_reset(a);
     if (!op_yield_if_due(op, err)) return false;
   }
@@ -196,9 +197,9 @@ bool cloner_mods(struct operation *op, struct cloner *c, bson_t *reply, struct e
 
 // --- retryable writes ---
 
-// Those that there were when the first one was asked for, a page a step.
+// Reads the records that existed at the recipient's first request for them. It may yield after each page.
 static bool read_records(struct operation *op, struct cloner *c, bson_t *records, struct error *err) {
-  capture_records(c->capture); // invariant: before the first page is read
+  capture_records(c->capture); // invariant: the capture starts before the first page is read
   if (!c->records) c->records = session_scan_range(c->arena, c->sh->node.store, c->collection, c->min, c->max);
   while (!c->records_read && records->len < (size_t)tunables.records_batch_bytes) {
     c->records_read = !session_scan_next(c->records, records);

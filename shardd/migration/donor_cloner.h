@@ -1,6 +1,7 @@
 // The donor's side of the data transfer: answers the recipient's _migrateClone, _transferMods and _getNextSessionMods.
 //
-// Owns the scan over the shard key index (the clone) and the capture of changes, both begun in the same step.
+// The cloner owns the clone's scan of the shard key index and the capture of changes, which both start in the same
+// step.
 #ifndef SHARDLET_SHARDD_MIGRATION_CLONER_H
 #define SHARDLET_SHARDD_MIGRATION_CLONER_H
 
@@ -11,22 +12,23 @@ struct cloner;
 
 struct cloner_spec {
   struct collection *collection;
-  const struct index *index; // of the shard key
+  const struct index *index; // the shard key index
   const bson_t *min, *max;
 };
 
-// Does not yield: capture and scan begin together.
+// Starts the capture and the scan. Does not yield, so no change can fall between the two.
 struct cloner *cloner_new(struct shard *sh, const struct cloner_spec *spec);
-void cloner_free(struct cloner *c); // NULL is allowed; no call may be running
+void cloner_free(struct cloner *c); // No call may be running. Accepts NULL.
 struct capture *cloner_capture(struct cloner *c);
 
-// {objects: [...]}, in shard key order; an empty array when all were sent. Calls are served one after the other.
+// Replies {objects: [...]} with the next documents in shard key order. The array is empty when all have been sent.
+// Concurrent calls are served one at a time.
 bool cloner_clone(struct operation *op, struct cloner *c, bson_t *reply, struct error *err);
-// {deleted: [{_id}], reload: [documents], size, more, records}: what changed since; size 0 when nothing did. records:
-// whether there are new records of retryable writes.
+// Replies {deleted: [{_id}], reload: [documents], size, more, records} with the changes since the previous call. `size`
+// is 0 if nothing has changed, and `records` says whether there are new records of retryable writes.
 bool cloner_mods(struct operation *op, struct cloner *c, bson_t *reply, struct error *err);
-// {oplog: [...], more}: records of retryable writes of the range: at first all that there are, later the new ones. What
-// is left in the critical section goes with the request to commit.
+// Replies {oplog: [...], more} with the range's records of retryable writes: first all existing ones, and later the new
+// ones. The records that remain in the critical section are sent with _recvChunkCommit.
 bool cloner_sessions(struct operation *op, struct cloner *c, bson_t *reply, struct error *err);
 
 // Roughly the bytes of captured changes that the recipient has not fetched.

@@ -1,11 +1,12 @@
-// The decision of a migration: how it is written, found out after a failure, and delivered.
+// Stores a migration's decision, determines it after a failure, and delivers it to the recipient. Braces mark one log
+// entry:
 //
-//   begin    {coordinator document, pending range deletion}            line 1
-//   write    {decision, range deletion ready or removed, cache}        line 6
-//   deliver  recipient told, then {coordinator document removed}
+//   - decision_begin(), in step 3: {coordinator document, pending range deletion}
+//   - decision_write(), in step 6: {decision, range deletion made ready or removed, config.cache.*}
+//   - decision_deliver(): notifies the recipient, and then logs {coordinator document removed}
 //
-// Invariant: the decision `aborted` is written only when no config commit can succeed any more: none was begun, or the
-// chunk's version on the config server is above the one that the commit names.
+// Invariant: the decision `aborted` is stored only if no commit on the config server can succeed any more. Either no
+// commit was sent, or the chunk's version on the config server is above the version that the commit names.
 #include "shardd/metadata/metadata.h"
 #include "shardd/migration/donor.h"
 
@@ -41,14 +42,15 @@ static bool settle_own_task(struct shard *sh, struct operation *op, struct write
   struct range_deletion_doc task;
   bson_value_t id = value_uuid(d->id);
   if (d->decision == DECISION_ABORTED) return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &id, err);
-  if (!range_deleter_task(sh->deleter, op->arena, d->id, &task)) return true; // done with already
+  if (!range_deleter_task(sh->deleter, op->arena, d->id, &task)) return true; // the range deletion has already finished
   task.pending = false;
   task.orphans = orphans;
   task.timestamp = sh->node.clock.time;
   return local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, &task), err);
 }
 
-// For change streams with showSystemEvents.
+// Logs the event migrateLastChunkFromShard if this shard has no chunk left. Change streams report it with
+// showSystemEvents.
 static void announce_last_chunk(struct arena *a, struct shard *sh, struct write *w, const struct coordinator_doc *d) {
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
   if (!n || !n->routing || !n->routing->tracked || chunk_map_shard_count(n->routing->chunks, sh->name)) return;
@@ -70,15 +72,16 @@ static bool write_decision(struct operation *op, struct shard *sh, const struct 
 
 bool decision_write(struct operation *op, struct shard *sh, struct coordinator_doc *d, int64_t orphans,
                     struct error *err) {
-  // Not beside a refresh's flush of the cache: of two writes of one row one is refused.
+  // Exclude a concurrent flush of config.cache.*, because one of two concurrent writes to the same row would be
+  // rejected.
   if (!mutex_lock(op, &sh->cache_writing, err)) return false;
   bool ok = write_decision(op, sh, d, orphans, err);
   mutex_unlock(&sh->cache_writing);
-  cache_flush_soon(sh, d->ns); // what did not fit into the entry
+  cache_flush_soon(sh, d->ns); // writes the rows that did not fit into the entry
   return ok;
 }
 
-// --- finding it out ---
+// --- Determining the decision ---
 
 static bool raise_version(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
   bson_t *cmd = doc_of_int32(op->arena, "_configsvrEnsureChunkVersionIsGreaterThan", 1);
@@ -94,14 +97,15 @@ static bool raise_version(struct operation *op, struct shard *sh, const struct c
 static enum decision decision_by_owner(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
                                        const struct routing *r) {
   bool same = r->tracked && !memcmp(r->collection.uuid, d->collection, 16);
-  // A collection that was dropped or made anew meanwhile has nothing of this migration; its documents go with it.
+  // If the collection was dropped or recreated meanwhile, the migration counts as aborted. The drop has removed its
+  // documents.
   if (!same || chunk_map_owned_by(r->chunks, bound_point(op->arena, d->min), sh->name)) return DECISION_ABORTED;
   return DECISION_COMMITTED;
 }
 
 bool decision_find(struct operation *op, struct shard *sh, struct coordinator_doc *d, struct error *err) {
   if (!raise_version(op, sh, d, err)) return false;
-  // Reads and writes wait meanwhile: only what has changed is read.
+  // Load only the changed chunks, because reads and writes are blocked meanwhile.
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
   struct routing *known = n && n->base ? routing_ref(n->base) : NULL, *r = NULL;
   bool incremental, ok = catalog_load_routing(op, sh->config, d->ns, known, &r, &incremental, err);
@@ -114,7 +118,7 @@ bool decision_find(struct operation *op, struct shard *sh, struct coordinator_do
   return true;
 }
 
-// --- delivering it ---
+// --- Delivering the decision ---
 
 bool decision_tell(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_recvChunkReleaseCritSec", d->ns);
@@ -123,7 +127,7 @@ bool decision_tell(struct operation *op, struct shard *sh, const struct coordina
   BSON_APPEND_UTF8(cmd, "decision", d->decision == DECISION_COMMITTED ? "committed" : "aborted");
   append_majority(cmd);
   if (peer_call(op, sh, d->recipient, "admin", cmd, PEER_TIMEOUT_MS, true, NULL, err)) return true;
-  return err->code == ERR_ShardNotFound; // it was removed from the cluster, and what it had is no matter any more
+  return err->code == ERR_ShardNotFound; // a removed shard's data no longer matters
 }
 
 bool decision_forget(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {

@@ -1,4 +1,4 @@
-// Commands to a donor: the request to move a range, and what the recipient fetches.
+// The donor's commands: the request to move a range, and the recipient's requests for its data.
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +35,7 @@ static bool parse_request(const struct request *r, struct arena *a, struct move_
   if (!doc_oid(r->body, "epoch", &out->generation.epoch) ||
       !doc_timestamp(r->body, "collectionTimestamp", &out->generation.timestamp))
     return error_set(err, ERR_NoSuchKey, "Missing required field 'epoch' or 'collectionTimestamp'");
-  // Far beyond what config.settings takes, and small enough to be multiplied.
+  // The limit is far above any size that config.settings accepts, and it keeps later multiplications from overflowing.
   if (out->max_chunk_bytes > MOST_CHUNK_BYTES) out->max_chunk_bytes = MOST_CHUNK_BYTES;
   if (out->max_chunk_bytes < 1) out->max_chunk_bytes = 1;
   return true;
@@ -57,7 +57,8 @@ static struct migration_donor *start_donor(struct shard *sh, struct arena *a, co
   return d;
 }
 
-// The running migration when it is the same request (its result is shared), or a new one.
+// Returns the running migration if it has the same request, so that both commands share its result. Otherwise starts a
+// new one.
 static struct migration_donor *join_or_start(struct shard *sh, const struct request *r, struct error *err) {
   struct arena *a = arena_new();
   struct move_request request;
@@ -150,7 +151,8 @@ static bool next_session_mods(struct request *r, bson_t *reply, struct error *er
   return fetch(r, reply, err, cloner_sessions);
 }
 
-// {uuid, options, indexes: [specs], shardKey} of a collection here: what a recipient needs to make the same one.
+// Replies with the collection's {uuid, options, indexes: [specs], shardKey}, from which a recipient creates its own
+// copy.
 static bool collection_info(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const struct collection *c = r->coll ? store_collection(sh->node.store, r->coll) : NULL;
@@ -159,7 +161,8 @@ static bool collection_info(struct request *r, bson_t *reply, struct error *err)
   return true;
 }
 
-// {decision}: "none" yet, "committed", "aborted", or "forgotten": the migration is not known, or not any more.
+// Replies with a migration's `decision`: "none" if it is undecided, "committed", "aborted", or "forgotten" if it has no
+// coordinator document.
 static bool migration_decision(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   uint8_t id[16];

@@ -152,7 +152,7 @@ static bool find_recipient(struct operation *op, struct migration_donor *d, stru
 static bool prepare(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
   if (!frozen_await_config(op, d->sh->node.remotes, d->sh->config, false, err)) return false;
-  // The recipient's name may have been another replica set's when it was last looked up.
+  // Update the shard registry first, because the recipient's name may now belong to another replica set.
   if (!shard_registry_follow(op, d->sh->shards, err) || !find_recipient(op, d, err)) return false;
   struct routing *r;
   if (!metadata_load(op, d->sh->metadata, d->request.ns, &r, err)) return false;
@@ -363,7 +363,7 @@ static void end_branch(struct operation *op, size_t i, void *ctx) {
 // decided. If the local write is lost, the next primary finds the same decision and sends it again.
 static bool end_committed(struct operation *op, struct migration_donor *d, int64_t began, struct error *err) {
   struct commit_end e = {.d = d, .began = began};
-  donor_log_commit(op, d); // is written in the background
+  donor_log_commit(op, d); // queued for a background write
   op_parallel(op, 2, end_branch, &e);
   if (!e.written) d->delivered = false; // the recovery needs the coordinator document
   if (e.written && e.passed) return true;

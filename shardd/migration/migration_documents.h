@@ -1,4 +1,5 @@
-// The documents by which a migration survives its processes, in MongoDB's field order.
+// The stored documents from which a migration is recovered after a crash or failover. Their fields are in MongoDB's
+// order.
 #ifndef SHARDLET_SHARDD_MIGRATION_DOCUMENTS_H
 #define SHARDLET_SHARDD_MIGRATION_DOCUMENTS_H
 
@@ -12,23 +13,23 @@
 
 enum decision { DECISION_NONE, DECISION_COMMITTED, DECISION_ABORTED };
 
-// On the donor: from before the clone until the recipient has been told the decision. Strings and documents are
-// borrowed.
+// The donor keeps this document from before the clone until the recipient has acknowledged the decision. Strings and
+// documents are borrowed.
 struct coordinator_doc {
-  uint8_t id[16]; // the migration's
+  uint8_t id[16]; // the migration's id
   const char *session_id, *ns;
   uint8_t lsid[16];
   int64_t txn_number;
   uint8_t collection[16];
   const char *donor, *recipient;
   const bson_t *min, *max;
-  struct chunk_version before; // of the chunk that the migration starts from
+  struct chunk_version before; // the chunk's version when the migration started
   enum decision decision;
 };
 const bson_t *coordinator_doc_make(struct arena *a, const struct coordinator_doc *d);
 bool coordinator_doc_parse(struct arena *a, const bson_t *doc, struct coordinator_doc *out, struct error *err);
 
-// On the recipient: from the adoption of the range until the donor releases it.
+// The recipient keeps this document from the adoption of the range until the donor releases its critical section.
 struct recipient_doc {
   uint8_t id[16];
   const char *ns, *session_id;
@@ -40,15 +41,15 @@ struct recipient_doc {
 const bson_t *recipient_doc_make(struct arena *a, const struct recipient_doc *d);
 bool recipient_doc_parse(struct arena *a, const bson_t *doc, struct recipient_doc *out, struct error *err);
 
-// On both: a range whose documents this shard is to delete, once it is not pending any more.
+// A range whose documents this shard must delete once `pending` is cleared. Both the donor and the recipient store one.
 struct range_deletion_doc {
-  uint8_t id[16]; // the migration's
+  uint8_t id[16]; // the migration's id
   const char *ns;
   uint8_t collection[16];
   const char *donor;
   const bson_t *min, *max;
   bool pending, processing;
-  bool now; // whenToClean: without the delay
+  bool now; // stored as whenToClean; the deletion runs without the usual delay
   uint64_t timestamp;
   int64_t orphans;
   const bson_t *key; // the shard key pattern, NULL = not known

@@ -1,4 +1,4 @@
-// Taking up what an earlier primary's migrations left behind (migration_recovery.h).
+// See migration_recovery.h.
 #include "shardd/migration/migration_recovery.h"
 
 #include <string.h>
@@ -16,7 +16,8 @@ enum { RETRY_MS = 1000 }; // between attempts to decide and deliver
 
 // --- coordinator documents ---
 
-// ns NULL: of every namespace. The one of the running migration is left out: that is its own fiber's.
+// Reads the coordinator documents of `ns`, or of all namespaces if `ns` is NULL. It omits the running migration, which
+// its own fiber completes.
 static size_t unfinished(struct operation *op, struct shard *sh, const char *ns, struct coordinator_doc **out) {
   bson_t *filter = arena_bson(op->arena);
   if (ns) BSON_APPEND_UTF8(filter, "nss", ns);
@@ -36,7 +37,7 @@ static size_t unfinished(struct operation *op, struct shard *sh, const char *ns,
   return found;
 }
 
-// How many documents of the range are here: orphans, if it was given away.
+// Counts the range's documents on this shard. They are orphans if the migration has committed.
 static int64_t count_documents(struct operation *op, struct shard *sh, const struct coordinator_doc *d) {
   struct collection *c = store_collection_by_uuid(sh->node.store, d->collection);
   struct shard_key key;
@@ -62,13 +63,14 @@ bool migration_decide_all_of(struct operation *op, struct shard *sh, const char 
     if (!decision_find(op, sh, d, err)) return error_prefix(err, "Failed to recover a migration of %s", ns);
     int64_t orphans = d->decision == DECISION_COMMITTED ? count_documents(op, sh, d) : 0;
     if (!decision_write(op, sh, d, orphans, err)) return error_prefix(err, "Failed to recover a migration of %s", ns);
-    migration_recover_soon(sh); // delivers it
+    migration_recover_soon(sh); // delivers the decision
   }
   return true;
 }
 
 static bool finish_one(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
-  if (d->decision == DECISION_NONE) return metadata_refresh(op, sh->metadata, d->ns, err); // decides, one at a time
+  // The refresh decides it, and refreshes do not overlap.
+  if (d->decision == DECISION_NONE) return metadata_refresh(op, sh->metadata, d->ns, err);
   if (!decision_deliver(op, sh, d, err)) return false;
   // The recovery and a new migration can finish the same document side by side.
   if (memcmp(sh->migrations->recovered, d->id, 16) != 0) donor_log_recovery(op, sh, d);
@@ -76,7 +78,7 @@ static bool finish_one(struct operation *op, struct shard *sh, const struct coor
   return true;
 }
 
-// One round over all of them. *left: how many are not over.
+// Advances each unfinished migration by one step. Sets *left to the number that were unfinished at the start.
 static bool finish_round(struct operation *op, struct shard *sh, const char *ns, size_t *left, struct error *err) {
   struct coordinator_doc *docs;
   size_t n = unfinished(op, sh, ns, &docs);
@@ -93,13 +95,13 @@ static bool finish_round(struct operation *op, struct shard *sh, const char *ns,
 
 bool migration_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   size_t left = 1;
-  for (int round = 0; left && round < 3; round++) // decided, delivered, gone
+  for (int round = 0; left && round < 3; round++) // the rounds decide, deliver, and find none left
     if (!finish_round(op, sh, ns, &left, err))
       return error_prefix(err, "An earlier migration of %s is not finished", ns);
   return true;
 }
 
-// --- staged files and what was adopted ---
+// --- Staged files and adopted ranges ---
 
 struct staged {
   struct operation *op;
@@ -141,8 +143,8 @@ static bool drop_staged(struct operation *op, struct shard *sh, struct error *er
   return true;
 }
 
-// Pending range deletions of migrations that came to nothing. Whether one did is looked at again by
-// recipient_unstage(), after its wait for the namespace: an adoption may have been on its way.
+// Removes the pending range deletions of incoming migrations that have failed. recipient_unstage() checks for an
+// adoption again after it has waited for the namespace, because the adoption's entry may not have been applied yet.
 static bool drop_tasks(struct operation *op, struct shard *sh, struct error *err) {
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, RANGE_DELETIONS_NS, arena_bson(op->arena), NULL, 0, &docs);
@@ -159,8 +161,8 @@ static bool drop_tasks(struct operation *op, struct shard *sh, struct error *err
   return true;
 }
 
-// A range that was adopted waits for its donor's decision, as it did on the earlier primary. A shard receives one at a
-// time.
+// Resumes an adopted range's wait for the donor's decision, which an earlier primary had begun. There is at most one,
+// because a shard receives one range at a time.
 static void resume_adopted(struct operation *op, struct shard *sh) {
   struct recipient_doc d;
   const bson_t *doc;
@@ -188,7 +190,7 @@ static void resume_adopted(struct operation *op, struct shard *sh) {
   background_start(sh, "receiveChunk", recipient_resume, r);
 }
 
-// --- the whole ---
+// --- Running the recovery ---
 
 void migration_restore_sections(struct shard *sh) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -227,13 +229,14 @@ static void recover(struct operation *op, void *shard) {
     err = (struct error){0};
   }
   m->recovering = false;
-  if (m->recover_again && repl_in_office(sh->node.repl)) migration_recover_soon(sh); // asked for by the next term
+  // A new term has requested it meanwhile.
+  if (m->recover_again && repl_in_office(sh->node.repl)) migration_recover_soon(sh);
 }
 
 void migration_recover_soon(struct shard *sh) {
   struct migrations *m = sh->migrations;
   m->recover_again = true;
-  // What is left is the next primary's, which begins with this.
+  // A member that is not primary leaves the work to the next primary, which calls this function when it takes over.
   if (m->recovering || sh->stopping || !repl_in_office(sh->node.repl)) return;
   m->recovering = true;
   background_start(sh, "recoverMigrations", recover, sh);

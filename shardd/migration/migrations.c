@@ -1,4 +1,4 @@
-// Who may migrate what now.
+// See migrations.h.
 #include "shardd/migration/migrations.h"
 
 #include <stdlib.h>
@@ -53,7 +53,8 @@ bool migrations_may_start(const struct migrations *m, const char *ns, struct err
     return error_set(err, ERR_ConflictingOperationInProgress,
                      "Unable to start new balancer operation because the ActiveMigrationsRegistry of this shard is "
                      "temporarily locked");
-  // invariant: whoever changes the collection everywhere waits for no migration that waits for its section in turn
+  // Invariant: no migration starts during a critical section. A DDL operation that holds the section waits for the
+  // running migrations, and a new migration would in turn wait for the section.
   const struct ns_metadata *n = metadata_find_ns(m->sh->metadata, ns);
   if (n && n->section.owner)
     return error_set(err, ERR_ConflictingOperationInProgress,
@@ -78,7 +79,7 @@ bool migrations_hold(struct operation *op, struct migrations *m, const char *ns,
     h = object_new(sizeof *h);
     map_puts(m->holds, ns, h);
   }
-  h->n++; // none begins from here on
+  h->n++; // no migration can start from here on
   WAITING(op, work, "{detail}", .detail = "the end of a migration", .on = ns);
   while (migrations_running(m, ns)) {
     if (interrupt) interrupt_running(m, ns);

@@ -1,4 +1,4 @@
-// The state of a range that is arriving here.
+// Creates, frees and interrupts the state of an incoming migration. See recipient.h.
 #include <stdlib.h>
 
 #include "common/base/buf.h"

@@ -1,11 +1,12 @@
-// The end of a migration: adopting the staged file, and what follows from the donor's decision.
+// The end of an incoming migration. The recipient adopts the staged file, and later applies the donor's decision.
 //
 // Invariants
-// - The adoption is one entry: session records, the file becomes active and takes the interval, the documents by which
-//   a later primary knows of it. Its apply answers the donor's commit request.
-// - No `_id` of the file is one of another range of this shard; nothing is in flight when that is checked.
-// - Until the donor's decision the adopted documents are orphans here: this shard's metadata does not own the range, and
-//   its range deletion task counts them. The section keeps writes away from the collection until then.
+// - The adoption is one log entry. It stores the last records of retryable writes, activates the file for the range,
+//   and stores the documents from which a later primary recovers the migration. The recipient replies to the donor's
+//   commit request when that entry is applied.
+// - No `_id` in the file occurs in another range of this shard. No write is in flight when that is checked.
+// - Until the donor's decision, the adopted documents are orphans here: this shard's metadata does not assign the range
+//   to it, and the range deletion task counts them. The critical section blocks writes to the collection until then.
 #include "common/base/invariant.h"
 #include "shardd/migration/recipient.h"
 
@@ -116,7 +117,8 @@ bool recipient_unstage(struct operation *op, struct shard *sh, const char *ns, c
   write_is_patient(w);
   while (!write_lock_namespace(w, ns, true))
     if (!write_wait(op, w, err)) return false;
-  // The operation that proposed the adoption may have ended before it was applied: then the donor's decision is awaited.
+  // An interrupted operation may have proposed an adoption that has been applied since. The range must then await the
+  // donor's decision.
   if (migration_is_adopted(op, sh, id)) {
     write_abandon(w);
     return error_set(err, ERR_ConflictingOperationInProgress,
@@ -124,7 +126,7 @@ bool recipient_unstage(struct operation *op, struct shard *sh, const char *ns, c
   }
   struct range_deletion_doc task;
   if (range_deleter_task(sh->deleter, op->arena, id, &task) && !task.pending) {
-    write_abandon(w); // adopted and given up since: its documents are still to be deleted
+    write_abandon(w); // the migration was aborted after the adoption, so the range deleter cleans up
     return true;
   }
   const struct collection *c = store_collection_by_uuid(sh->node.store, collection);

@@ -1,4 +1,4 @@
-// The collection on the recipient: created as the donor has it, or compared with it.
+// Creates the collection on the recipient with the donor's definition, or compares an existing collection with it.
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/migration/recipient.h"
 
@@ -42,14 +42,14 @@ bool recipient_collection_gone(const struct migration_recipient *r, struct error
 
 bool recipient_learn_collection(struct operation *op, struct migration_recipient *r, struct error *err) {
   struct collection_plan *plan = arena_alloc(op->arena, sizeof *plan);
-  // The donor's name may have been another replica set's when it was last looked up.
+  // Update the shard registry first, because the donor's name may now belong to another replica set.
   if (!shard_registry_follow(op, r->sh->shards, err) || !ask_donor(op, r, plan, err)) return false;
   r->plan = plan;
   memcpy(r->collection, plan->uuid, 16);
   return true;
 }
 
-// The name of one of the donor's indexes that is not here; NULL = none.
+// Returns the name of an index that the donor has and this shard lacks, or NULL.
 static const char *missing_index(const struct migration_recipient *r, const struct collection *c) {
   for (bson_iter_t it = doc_iter(r->plan->indexes); bson_iter_next(&it);) {
     const bson_t *spec = ITER_DOC(&it);
@@ -91,7 +91,7 @@ static bool complete_indexes(struct operation *op, struct migration_recipient *r
   bool changing = false;
   if (!indexes_are_changing(op, r, &changing, err)) return false;
   if (changing) return true;
-  if (!ask_donor(op, r, plan, err)) return false; // a change may have ended since the last time
+  if (!ask_donor(op, r, plan, err)) return false; // an index change may have finished since the previous request
   r->plan = plan;
   return bson_empty(plan->indexes) || ddl_create_indexes(&d, r->ns, plan->indexes, &ignored, err);
 }

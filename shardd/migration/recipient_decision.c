@@ -49,7 +49,7 @@ static bool ask_config(struct operation *op, struct migration_recipient *r, stru
               !memcmp(task.collection, routing->collection.uuid, 16);
   bool ours = same && chunk_map_owned_by(routing->chunks, bound_point(op->arena, r->min), r->sh->name);
   routing_unref(routing);
-  if (r->decision != DECISION_NONE) return true; // it came after all
+  if (r->decision != DECISION_NONE) return true; // the donor's decision has arrived meanwhile
   r->decision = ours ? DECISION_COMMITTED : DECISION_ABORTED;
   log_info("MIGRATE", "The donor has no record of the migration; reading the range's owner from the config server",
            "namespace:s migrationId:s range:s fromShard:s decision:s", r->ns, r->id_text,

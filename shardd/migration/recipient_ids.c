@@ -1,10 +1,11 @@
-// `_id` is unique within a shard's part of a collection, also between a range being received and the rest.
+// Keeps `_id` unique within a shard's part of a collection while the shard receives a range.
 //
-// Whoever comes second finds the first, since both hold the lock of the `_id` from their look to their apply: a
-// document of the range finds that of another range when it is written into the staged file; one that is inserted into
-// another range finds the staged one when it is applied. Neither is refused then: the donor may have deleted its
-// document meanwhile (one whose shard key is changed goes from one range to another like that). Such an `_id` is noted,
-// and looked at again by the adoption, when writes wait on both sides.
+// Of two writes with the same `_id`, the second finds the first, because both hold the lock of the `_id` from their
+// lookup until they are applied. An incoming document finds a document of another range when it is written to the
+// staged file. An insert into another range finds the staged document when the insert is applied. Neither write is
+// rejected at that point, because the donor may have deleted its document meanwhile, as it does when a new shard key
+// moves the document to another range. Instead, the `_id` is noted, and the adoption checks it again while writes are
+// blocked on both shards.
 #include "common/store/catalog/description.h"
 #include "common/store/change_reader.h"
 #include "shardd/migration/recipient.h"
@@ -17,7 +18,7 @@
 #include "shardd/metadata/metadata.h"
 #include "shardd/ranges/range_deleter.h"
 
-enum { MAX_NOTED = 10000 }; // looked up while writes wait
+enum { MAX_NOTED = 10000 }; // limited, because each one is looked up while writes are blocked
 
 void recipient_ids_free(struct migration_recipient *r) {
   if (r->met_ids) map_free(r->met_ids, doc_release);
@@ -68,7 +69,8 @@ struct check {
   bool unique;
 };
 
-// What stayed here of a document that left with its chunk, and has got another shard key since.
+// Returns true if the document is an orphan that awaits deletion. Its `_id` can arrive in another range if the document
+// has migrated away and has got a new shard key since.
 static bool is_orphan(const struct check *x, const bson_t *doc) {
   struct shard *sh = x->r->sh;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, x->r->ns);
@@ -91,7 +93,7 @@ static bool check_id(void *ctx, const void *key, size_t len, void *value) {
     return true;
   if (is_orphan(x, other)) {
     struct change_list *l = write_changes(x->w);
-    l->of_move = true; // no event
+    l->of_move = true; // the deletion produces no change event
     change_delete(l, x->c, file, rid, &id);
     l->of_move = false;
     return true;

@@ -1,7 +1,9 @@
-// Records of retryable writes move with the range: most of them before writes wait, what is new with the adoption.
+// The records of retryable writes migrate with the range. Most are copied before writes are blocked, and the newest
+// ones are stored with the adoption.
 //
-// What was written ahead stays when the move fails, without its range: it only matters to a retry that is sent to every
-// shard, and tells that one the truth.
+// If the migration fails, the records that were already stored remain here without their range. That is harmless: only
+// a retry that is broadcast to all shards can find them, and they correctly tell it that the statement has been
+// executed.
 #include <stdlib.h>
 
 #include "common/base/tunables.h"
@@ -14,7 +16,7 @@ void records_cleanup(struct record_list *l) {
   free(l->docs);
 }
 
-// A record, as session_scan_next() gives it.
+// Adds a record to the write. The record has the format of session_scan_next().
 static void add_record(struct write *w, const struct collection *c, const bson_t *record) {
   uint8_t lsid[16];
   bson_t reply;

@@ -84,7 +84,7 @@ static void append_session(const struct migration_recipient *x, bson_t *reply) {
   if (x->key_pattern) BSON_APPEND_DOCUMENT(reply, "shardKeyPattern", x->key_pattern);
 }
 
-// x NULL: nothing is known of a migration with the session that was asked for.
+// Appends the status of the migration `x`, which is NULL if the requested session is unknown.
 static void report(const struct migration_recipient *x, struct arena *a, bson_t *reply) {
   BSON_APPEND_BOOL(reply, "active", x && !x->ended);
   if (x) append_session(x, reply);
@@ -95,10 +95,11 @@ static void report(const struct migration_recipient *x, struct arena *a, bson_t 
   BCON_APPEND(reply, "counts", "{", "cloned", BCON_INT64(x ? x->cloned : 0), "clonedBytes",
               BCON_INT64(x ? x->cloned_bytes : 0), "catchup", BCON_INT64(x ? x->catchup : 0), "steady",
               BCON_INT64(x ? x->steady : 0), "}");
-  if (x) BSON_APPEND_INT64(reply, "documents", x->adopted.documents); // of the range, once it is adopted
+  if (x) BSON_APPEND_INT64(reply, "documents", x->adopted.documents); // the range's documents, once it is adopted
 }
 
-// The migration of the request's session, running or ended last; without a session id the running one. Referenced.
+// Returns a new reference to the running or the previous migration if it has the request's session id, or else NULL. A
+// request without a session id gets the running migration.
 static struct migration_recipient *find(const struct request *r) {
   struct migrations *m = shard_of(r)->migrations;
   const char *session = doc_str(r->body, "sessionId", NULL);
@@ -149,8 +150,8 @@ static void ask_commit(struct migration_recipient *x, const struct request *r) {
 
 static bool await_adoption(struct operation *op, struct migration_recipient *x, struct error *err) {
   WAITING(op, work, "{detail}", .detail = "the adoption of the range", .job = &x->trace);
-  // invariant: the donor, whose section holds, hears of a failure at once: clearing up here waits for transactions,
-  // which may wait for that section.
+  // Invariant: a failure is reported before the cleanup has finished. The cleanup waits for transactions, which may
+  // themselves be waiting for the donor's critical section.
   while (!committed(x) && !x->ended && !x->error.code)
     if (!event_wait(op, &x->changed, err)) return false;
   return true;

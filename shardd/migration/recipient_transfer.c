@@ -1,11 +1,11 @@
-// The data of a range being received: clone batches and changes from the donor become entries of this shard's own log.
+// Transfers the data of an incoming range. The donor's clone batches and changes become entries of this shard's own
+// log.
 //
-// Nobody reads the staged file until it is adopted, so its documents may be incomplete or out of date meanwhile. When
-// the donor's critical section holds and it has no more changes, the file has exactly the donor's documents of the
-// range:
-// - every document was cloned, or changed after the clone had passed its place, and changes are fetched as they are
-//   when sent;
-// - a change is applied by `_id`, replacing what is there: the order of changes of different documents does not matter.
+// No query reads the staged file until it is adopted, so its documents may be incomplete or outdated meanwhile. When
+// the donor holds its critical section and has no more changes, the file has exactly the donor's documents of the
+// range, for two reasons:
+// - Every document was either cloned or captured as a change, and the donor reads a changed document when it sends it.
+// - A change replaces the document with its `_id`, so the order of changes to different documents does not matter.
 #include "common/base/invariant.h"
 #include "common/store/catalog/description.h"
 #include "shardd/migration/recipient.h"
@@ -23,7 +23,7 @@
 #include "shardd/ranges/id_group.h"
 #include "shardd/ranges/range_deleter.h"
 
-enum { CLONE_FETCHES = 6 }; // batches in flight: some are written or made durable while one is fetched
+enum { CLONE_FETCHES = 6 }; // the batches in flight, so that writing and syncing overlap with fetching
 
 // --- staging ---
 
@@ -39,7 +39,8 @@ static bool write_stage(struct operation *op, struct migration_recipient *r, str
   memcpy(task.id, r->id, 16);
   memcpy(task.collection, r->collection, 16);
   struct write *w = write_begin(op, sh->node.repl);
-  // Held until the entry is applied: recipient_unstage(), which may come when this operation was ended, waits for that.
+  // This lock is held until the entry is applied. If the operation is killed, recipient_unstage() therefore waits for
+  // the entry.
   if (!write_await_namespace(op, w, r->ns, false, err)) return false;
   if (range_deleter_overlaps(sh->deleter, r->collection, r->min_key, r->max_key, NULL))
     return error_set(err, ERR_ConflictingOperationInProgress, "A part of the range is still to be deleted here");
@@ -47,7 +48,7 @@ static bool write_stage(struct operation *op, struct migration_recipient *r, str
   uint32_t file = store_next_file_id(sh->node.store);
   change_file(write_changes(w), r->collection, file, bound_key(op->arena, r->min), bound_key(op->arena, r->max));
   if (!local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, &task), err)) return false;
-  r->file = file; // from here on there may be something to clean up
+  r->file = file; // from here on, a failure may leave a staged file to clean up
   return write_commit(op, w, err);
 }
 
@@ -56,7 +57,7 @@ static const bson_t *fetch(struct operation *op, struct migration_recipient *r, 
   bson_t *cmd = doc_of_str(op->arena, command, r->ns);
   BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
   const bson_t *reply = NULL;
-  // Not sent twice: what the donor has handed out it does not hand out again.
+  // The request is never retried, because the donor does not send the same batch twice.
   return peer_call(op, r->sh, r->from_shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, err) ? reply : NULL;
 }
 
@@ -74,7 +75,7 @@ static void stage_branch(struct operation *op, size_t i, void *ctx) {
     s->r->first_batch = fetch(op, s->r, "_migrateClone", &s->fetch_error);
 }
 
-// The donor reads the first batch meanwhile.
+// Fetches the first batch while the staged file is being created.
 bool recipient_stage(struct operation *op, struct migration_recipient *r, struct error *err) {
   struct staging s = {.r = r};
   op_parallel(op, 2, stage_branch, &s);
@@ -92,10 +93,11 @@ bool recipient_stage(struct operation *op, struct migration_recipient *r, struct
 struct writer {
   struct operation *op;
   struct migration_recipient *r;
-  struct collection *c; // referenced
+  struct collection *c; // holds a reference
   struct write *w;
-  struct arena *scratch;  // of one document
-  struct map *unique;     // keys that unproposed and unapplied documents of this writer have in unique indexes -> rid
+  struct arena *scratch; // reset for each document
+  // The unique index keys of the documents that this writer has added and that may not be applied yet.
+  struct map *unique;
   struct id_set replaced; // documents whose new version or deletion may not be applied yet; `unique` has their keys
   int64_t n, bytes;
 };
@@ -106,7 +108,7 @@ static bool lock_namespace(struct writer *x, struct error *err) {
   return true;
 }
 
-// The whole clone is void when the collection or the staged file is gone.
+// Fails if the collection or the staged file has been dropped, because the whole clone is then lost.
 static bool still_staged(const struct writer *x, struct error *err) {
   const struct range_file *f = x->c->dropped ? NULL : collection_file(x->c, x->r->file);
   return (f && f->state == FILE_STAGED) || recipient_collection_gone(x->r, err);
@@ -124,7 +126,7 @@ static bool writer_begin(struct writer *x, struct operation *op, struct migratio
   return write_admit(op, r->sh->node.repl, err) && lock_namespace(x, err);
 }
 
-// ok: whether all went well so far.
+// Commits the remaining changes if `ok` is true, and frees the writer.
 static bool writer_end(struct writer *x, bool ok, struct error *err) {
   if (!x->c) return false;
   ok = ok && write_commit(x->op, x->w, err);
@@ -135,7 +137,7 @@ static bool writer_end(struct writer *x, bool ok, struct error *err) {
   return ok;
 }
 
-// Between two documents: proposes before it yields.
+// Yields between two documents if a yield is due. It first proposes the changes so far.
 static bool writer_pause(struct writer *x, struct error *err) {
   if (!op_yield_due(x->op)) return true;
   return write_propose(x->w, err) && op_yield(x->op, err) && write_admit(x->op, x->r->sh->node.repl, err) &&
@@ -210,7 +212,8 @@ static enum put displace_all(struct writer *x, const bson_t *doc, int64_t rid, s
   return PUT_DONE;
 }
 
-// A document that the staged file does not have yet: what it needs to know of others with its `_id` (recipient_ids.c).
+// Locks the `_id` of a document that the staged file does not have yet, and notes it if another range has it too
+// (recipient_ids.c). Returns false if the caller must wait for the lock.
 static bool meet_others(struct writer *x, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   if (collection_id_fixes_range(x->c) || !collection_id_is_unique(x->c)) return true;
@@ -235,7 +238,7 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
   if (!rid && may_exist) rid = kept_position(x, id);
   if (!indexes_check_limits(x->c, doc, err)) return PUT_FAILED;
   enum put displaced;
-  while ((displaced = displace_all(x, doc, rid, err)) == PUT_AGAIN) // waits, so it comes before the lock
+  while ((displaced = displace_all(x, doc, rid, err)) == PUT_AGAIN) // may wait, so it precedes the `_id` lock
     if (!writer_settle(x, err) || !still_staged(x, err)) return PUT_FAILED;
   if (displaced == PUT_FAILED) return PUT_FAILED;
   if (!rid && !meet_others(x, id)) return PUT_AGAIN;
@@ -282,7 +285,7 @@ static bool write_array(struct writer *x, const bson_t *array, bool may_exist, s
   return true;
 }
 
-// Fetches and writes one batch; *more: whether the donor has others.
+// Fetches and writes one batch. Sets *more if the donor has further batches.
 static bool clone_batch(struct operation *op, struct migration_recipient *r, bool *more, struct error *err) {
   const bson_t *reply = r->first_batch ? r->first_batch : fetch(op, r, "_migrateClone", err);
   bson_t objects;
@@ -300,13 +303,13 @@ static bool clone_batch(struct operation *op, struct migration_recipient *r, boo
 
 struct clone {
   struct migration_recipient *r;
-  bool over;          // the donor has no more
+  bool over;          // the donor has no more documents
   struct error error; // the first one
 };
 
 static bool clone_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct clone *c = ctx;
-  *more = !c->over && !c->error.code; // by what the other branches met
+  *more = !c->over && !c->error.code; // stop if another branch has finished or failed
   if (!*more) return true;
   if (!clone_batch(op, c->r, more, err)) return false;
   if (!*more) c->over = true;
@@ -319,8 +322,9 @@ static void clone_branch(struct operation *op, size_t i, void *ctx) {
   if (!op_in_batches(op, clone_step, c, &err) && !c->error.code) c->error = err;
 }
 
-// Two writers do not see each other's documents before they are applied, which displace() must. They also
-// interleave their documents, which would change the order of a capped collection. A throttle needs one writer too.
+// Returns the number of parallel fetches. A unique index allows only one writer, because displace() must see all staged
+// documents, and writers do not see each other's unapplied documents. Parallel writers would also change the order of a
+// capped collection. A throttled migration uses one writer too.
 static size_t fetches_in_flight(const struct migration_recipient *r) {
   const struct collection *c = store_collection_by_uuid(r->sh->node.store, r->collection);
   if (r->throttle || (c && c->traits->capped)) return 1;
@@ -390,7 +394,7 @@ static bool write_mods(struct operation *op, struct migration_recipient *r, cons
 
 struct mods {
   struct migration_recipient *r;
-  int64_t fetched; // documents
+  int64_t fetched; // the number of documents
 };
 
 static bool mods_step(struct operation *op, void *ctx, bool *more, struct error *err) {

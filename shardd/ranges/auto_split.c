@@ -1,8 +1,8 @@
 // See auto_split.h.
 //
-// Every SAMPLE_BYTES that are written count for the range of the document that made them full: many small writes are
-// noted well enough by a few of them. A range is measured when a fifth of the chunk size was written to it; from then
-// on it is known how much it still takes until it is too large.
+// Writes are sampled: each time SAMPLE_BYTES have been written, they are credited to the range of the last document.
+// That is accurate enough for many small writes. A range is first measured when a fifth of the chunk size has been
+// written to it. The measurement shows how much more the range can take before it is too large.
 #include "shardd/ranges/auto_split.h"
 
 #include <stdlib.h>
@@ -19,11 +19,11 @@
 
 enum {
   SAMPLE_BYTES = 8 * 1024,
-  SHARE = 5,          // of the chunk size, that is written until a range is measured
-  LEAST_SHARE = 100,  // the same for one that is nearly too large
-  MOST_RANGES = 1000, // that are noted
-  POLICY_MS = 2000,   // how long an answer about the policy counts
-  REST_MS = 100,      // between two looks
+  SHARE = 5,          // a range is measured when 1/SHARE of the chunk size has been written to it
+  LEAST_SHARE = 100,  // a range that may now be too large is measured again after 1/LEAST_SHARE
+  MOST_RANGES = 1000, // the limit on the ranges whose writes are counted
+  POLICY_MS = 2000,   // how long the config servers' policy is cached
+  REST_MS = 100,      // the pause between two passes of the worker
   DEFAULT_CHUNK_MB = 128,
   MEGABYTE = 1024 * 1024,
 };
@@ -33,7 +33,7 @@ struct grown { // a range that was written to
   uint8_t *min; // its lower bound, encoded
   size_t min_len;
   int64_t bytes;    // written since it was measured
-  int64_t measured; // how much it had then; 0 = it was not
+  int64_t measured; // its size at the last measurement; 0 = not measured
 };
 
 struct auto_split {
@@ -41,11 +41,11 @@ struct auto_split {
   int64_t unnoted; // bytes since the last sample
   struct grown ranges[MOST_RANGES];
   size_t n;
-  bool fresh; // since the worker looked
+  bool fresh; // writes were sampled since the worker's last pass
   struct event wrote;
-  int64_t asked_ms; // the config servers, the last time
+  int64_t asked_ms; // when the policy was last read from the config servers
   bool classic;
-  int64_t chunk_bytes; // of collections without a size of their own
+  int64_t chunk_bytes; // the chunk size of collections that do not specify one
 };
 
 struct auto_split *auto_split_new(struct shard *sh) {
@@ -66,7 +66,7 @@ void auto_split_free(struct auto_split *s) {
   free(s);
 }
 
-// --- what was written ---
+// --- Counting writes ---
 
 static struct grown *range_of(struct auto_split *s, const char *ns, struct key min) {
   size_t i = 0;
@@ -74,7 +74,7 @@ static struct grown *range_of(struct auto_split *s, const char *ns, struct key m
                       memcmp(s->ranges[i].min, min.data, min.len) != 0))
     i++;
   if (i < s->n) return &s->ranges[i];
-  while (s->n == MOST_RANGES) forget(s, 0); // it is measured anew when it has grown by a fifth
+  while (s->n == MOST_RANGES) forget(s, 0); // an evicted range is measured again after further writes
   struct grown *g = &s->ranges[s->n++];
   *g = (struct grown){.ns = string_new("%s", ns), .min = object_new(min.len + 1), .min_len = min.len};
   memcpy(g->min, min.data, min.len);
@@ -103,7 +103,7 @@ void auto_split_wrote(struct auto_split *s, const struct collection *c, const bs
   note(s, c->ns, chunk.min, bytes);
 }
 
-// --- cutting ---
+// --- Splitting ---
 
 static bool read_policy(struct operation *op, struct auto_split *s, struct error *err) {
   if (s->asked_ms && loop_now_ms(op->loop) - s->asked_ms < POLICY_MS) return true;
@@ -137,7 +137,8 @@ static bool order_split(struct operation *op, struct auto_split *s, const struct
   return dispatch_local(s->sh->node.dispatcher, op, "admin", cmd, arena_bson(op->arena), err);
 }
 
-// *bytes: what the range has; 0 when it was cut, or cannot be.
+// Splits the chunk if it is larger than `limit`. Sets *bytes to its estimated size, or to 0 if it was split or cannot
+// be split.
 static bool cut_if_large(struct operation *op, struct auto_split *s, const struct routing *r, const struct chunk *chunk,
                          int64_t limit, int64_t *bytes, struct error *err) {
   struct collection *c = store_collection_by_uuid(s->sh->node.store, r->collection.uuid);
@@ -157,11 +158,11 @@ static bool cut_if_large(struct operation *op, struct auto_split *s, const struc
   *bytes = ok ? median.records * (stats.bytes / stats.count) : 0;
   if (!ok || *bytes <= limit) return ok;
   *bytes = 0;
-  if (!median.n) return true; // all have the same key
+  if (!median.n) return true; // all documents have the same key
   if (!order_split(op, s, r, min, max, median.points[0], err)) return false;
   log_info("SHARDING", "Split a chunk that exceeded the chunk size", "namespace:s min:b max:b at:b", r->ns, min, max,
            median.points[0]);
-  // Many documents may have come at once: the halves are measured, too.
+  // Measure both halves too, because a large load may have made them exceed the limit.
   note(s, r->ns, chunk->min, limit);
   note(s, r->ns, bound_key(op->arena, median.points[0]), limit);
   return true;
@@ -182,7 +183,7 @@ static void look_at(struct operation *op, struct auto_split *s, const char *ns, 
   struct chunk chunk;
   struct error err = {0};
   chunk_map_find(r->chunks, (struct shard_point){min}, &chunk);
-  g->bytes = g->measured = 0; // what is written meanwhile counts
+  g->bytes = g->measured = 0; // reset first, so that writes during the measurement count
   if (!strcmp(chunk.shard, s->sh->name)) {
     if (!cut_if_large(op, s, r, &chunk, limit, &bytes, &err))
       log_info("SHARDING", "Failed to split a chunk", "namespace:s error:e", ns, &err);

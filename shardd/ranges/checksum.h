@@ -10,11 +10,11 @@
 #include "common/net/loop/operation.h"
 #include "common/store/reads/scan.h"
 
-// It does not depend on the order or the location of the documents. Shards of different releases compare it, so a
-// change of the hash function requires a new field name in the messages.
+// A checksum does not depend on the order or the location of the documents. Shards of different releases compare it, so
+// a change of the hash function requires a new field name in the messages.
 struct checksum {
   int64_t documents;
-  uint64_t sum; // of the documents' hashes, modulo 2^64
+  uint64_t sum; // the sum of the documents' hashes, modulo 2^64
 };
 
 void checksum_append(bson_t *to, const char *field, struct checksum c);

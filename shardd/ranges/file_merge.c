@@ -16,15 +16,15 @@
 #include "shardd/ranges/range_deleter.h"
 
 enum {
-  BATCH_BYTES = 64 * 1024, // of one entry: about a millisecond of applying, on every member
-  PAUSE_MIN_MS = 3,        // after each entry: clients go first
+  BATCH_BYTES = 64 * 1024, // the size of one entry, which takes each member about a millisecond to apply
+  PAUSE_MIN_MS = 3,        // the pause after each entry, which gives priority to clients
   PAUSE_MAX_MS = 100,
-  QUIET_MS = 200,      // between looks whether a migration is over
-  REST_DOCUMENTS = 50, // copied while writes wait
+  QUIET_MS = 200,      // the interval between checks whether a migration has ended
+  REST_DOCUMENTS = 50, // the most documents that step 4 copies while writes are blocked, times `slack`
   REST_BYTES = 64 * 1024,
   SETBACKS_PER_DOUBLING = 8,
   MAX_SLACK = 16,
-  MAX_SWITCHES = 100, // tries, each after catching up
+  MAX_SWITCHES = 100, // the limit on attempts at step 4, each of which follows a catch-up
   // The first attempts only look for a moment at which no transaction is committing. Each later attempt may wait this
   // much longer for the running commits. The longest wait must stay far below a transaction's lock timeout.
   PASSIVE_SWITCHES = 20,
@@ -61,7 +61,8 @@ static bool wait_quiet(struct operation *op, const struct file_merge *m, struct 
   return op_check(op, err);
 }
 
-// The collection under the namespace's lock. NULL: err, it is not what was to be merged any more.
+// Returns the collection. The caller must hold its namespace lock. Fails with NULL if the collection or one of the
+// merge's files has been dropped or replaced.
 static struct collection *collection_of(const struct file_merge *m, struct error *err) {
   struct collection *c = store_collection_by_uuid(m->sh->node.store, m->collection);
   const char *why = !c || strcmp(c->ns, m->ns) != 0 ? "the collection was dropped or renamed" : NULL;
@@ -100,7 +101,7 @@ static bool same_definitions(const struct file_merge *m, const struct collection
 
 static bool stage(struct operation *op, struct file_merge *m, struct error *err) {
   struct write *w = write_begin(op, m->sh->node.repl);
-  if (!write_await_namespace(op, w, m->ns, false, err)) return false; // keeps DDL away; writers are not concerned
+  if (!write_await_namespace(op, w, m->ns, false, err)) return false; // a shared lock excludes DDL, but not writes
   const struct collection *c = collection_of(m, err);
   if (!c || !none_excluded(m, c, err)) return false;
   if (!file_merge_possible(m->sh, c)) return give_up(err, "an index is being built, or a range is moving");
@@ -124,7 +125,8 @@ static size_t batch_share(const struct collection *c, const bson_t *doc) {
   return doc->len;
 }
 
-// One document. In the step in which it is read its place is noted, so that what changes it from here on is, too.
+// Copies one document. The position is recorded in the step that reads the document, so every later change of it is
+// tracked.
 static bool copy_next(struct file_merge *m, struct collection *c, struct write *w, size_t *bytes, struct error *err) {
   struct scan_row row;
   if (!m->scan) open_scan(m, c);
@@ -145,7 +147,7 @@ static bool copy_next(struct file_merge *m, struct collection *c, struct write *
   return true;
 }
 
-// The lock keeps DDL away until what was read is applied.
+// Starts a write under the shared namespace lock, which excludes DDL until the copied documents are applied.
 static struct collection *begin_batch(struct operation *op, struct file_merge *m, struct write **w, struct error *err) {
   *w = write_begin(op, m->sh->node.repl);
   if (!wait_quiet(op, m, err) || !write_admit(op, m->sh->node.repl, err) ||
@@ -155,7 +157,8 @@ static struct collection *begin_batch(struct operation *op, struct file_merge *m
   return collection_of(m, err);
 }
 
-// As long as the batch took, clients have the disk and the other members for themselves.
+// Commits the batch, and pauses for about as long as it took. Clients have the disk and the other members to themselves
+// during that pause.
 static bool end_batch(struct operation *op, const struct file_merge *m, struct write *w, struct error *err) {
   if (!write_commit(op, w, err)) return false;
   int64_t took = clock_mono_ms() - m->batch_began_ms;
@@ -199,7 +202,8 @@ static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct er
   size_t bytes = 0, n = 0;
   while (n < (size_t)tunables.merge_batch_documents && bytes < BATCH_BYTES && !op_yield_due(op) &&
          file_changes_take(m->changes, op->arena, &d)) {
-    // Read in the step that takes it: a later change is noted again, and comes later in the log.
+    // The document is read in the step that takes it from the set. A later change is thus tracked again, and its copy
+    // follows this one in the log.
     if (store_find_rid(c, op->arena, d.file, d.rid, &doc)) {
       change_copy(write_changes(w), c, m->target, d.rid, doc);
       bytes += doc->len;
@@ -218,7 +222,7 @@ static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct er
 
 struct rest_document {
   struct changed_document changed;
-  const bson_t *old, *now; // in the staged file, and in its own; NULL = not there
+  const bson_t *old, *now; // the versions in the staged file and in the source file; NULL = absent
 };
 
 struct rest {
@@ -227,7 +231,7 @@ struct rest {
   struct arena *a;
   struct rest_document *list;
   size_t n, bytes;
-  int64_t count_delta, bytes_delta; // what it changes in the staged file
+  int64_t count_delta, bytes_delta; // the effect of these documents on the staged file's counters
 };
 
 static bool read_rest(void *ctx, const struct changed_document *d) {
@@ -243,7 +247,8 @@ static bool read_rest(void *ctx, const struct changed_document *d) {
   return r->bytes <= r->m->slack * REST_BYTES;
 }
 
-// All old versions go first: a key of a unique index may have gone from one of these documents to another.
+// Removes all old versions before it adds the new ones, because a unique key may have moved from one of these documents
+// to another.
 static void write_rest(struct write *w, const struct rest *r) {
   for (size_t i = 0; i < r->n; i++) {
     const struct rest_document *x = &r->list[i];
@@ -255,8 +260,8 @@ static void write_rest(struct write *w, const struct rest *r) {
   }
 }
 
-// With the rest the staged file has the documents of the others, by count and bytes: no fault of the copy may become a
-// lost document.
+// Returns true if the staged file, after the remaining changes, has the same document count and size as its sources.
+// The check keeps a bug in the copy from losing documents.
 static bool is_exact(const struct rest *r) {
   const struct file_merge *m = r->m;
   const struct range_file *target = collection_file(r->c, m->target);
@@ -272,7 +277,8 @@ static bool is_exact(const struct rest *r) {
   return false;
 }
 
-// Nothing yields from here to the proposal. *ready false: try again.
+// Adds the remaining changes and the merge to the write. Nothing may yield between this call and the proposal. Clears
+// *ready if the caller must try again.
 static bool write_switch(struct operation *op, struct file_merge *m, struct write *w, bool *ready, struct error *err) {
   struct rest r = {.m = m, .c = collection_of(m, err), .a = op->arena};
   *ready = false;
@@ -284,7 +290,7 @@ static bool write_switch(struct operation *op, struct file_merge *m, struct writ
   if (n > m->slack * REST_DOCUMENTS || migrations_running(m->sh->migrations, m->ns)) return true;
   r.list = arena_alloc(op->arena, (n + 1) * sizeof *r.list);
   file_changes_each(m->changes, read_rest, &r);
-  if (r.bytes > m->slack * REST_BYTES && n > 1) { // large documents: not while writes wait
+  if (r.bytes > m->slack * REST_BYTES && n > 1) { // too large to copy while writes are blocked
     m->few = 0;
     return true;
   }
@@ -319,7 +325,7 @@ static bool switch_step(struct operation *op, void *ctx, bool *more, struct erro
   return m->done || (!ready && op_sleep(op, no_commits ? PAUSE_MIN_MS : RETRY_MS + limit_ms, err));
 }
 
-// --- the whole ---
+// --- Running the steps ---
 
 static bool steps(struct operation *op, struct file_merge *m, struct error *err) {
   if (!op_in_batches(op, copy_step, m, err) || !fail_point_pause(op, FAIL_hangRangeFileMergeAfterCopy, err))

@@ -19,7 +19,7 @@ struct file_changes {
   uint8_t collection[16];
   const uint32_t *files;
   size_t n;
-  size_t at; // the copy's place
+  size_t at; // the position of the copy: the index of its file, and the record id
   int64_t rid;
   struct map *changed; // rid -> struct noted
   bool lost;
@@ -51,7 +51,7 @@ void file_changes_copied(struct file_changes *c, size_t at, int64_t rid) {
   c->rid = rid;
 }
 
-// --- noting ---
+// --- Recording changes ---
 
 static size_t position(const struct file_changes *c, uint32_t file) {
   size_t i = 0;
@@ -81,7 +81,7 @@ static bool note_change(void *ctx, const struct change *ch) {
   case CHANGE_DELETE: {
     struct noted *noted = map_get(c->changed, &ch->rid, sizeof ch->rid);
     if (noted) noted->file = ch->file; // a change of its shard key may have moved it to another of the files
-    // invariant: a document that the copy is still to read is not noted, and one that it has read is, always
+    // Invariant: a change is recorded if and only if the copy has already passed the document.
     if (at < c->at || (at == c->at && ch->rid <= c->rid)) note(c, ch);
     break;
   }
@@ -106,7 +106,7 @@ static bool note_change(void *ctx, const struct change *ch) {
   case CHANGE_RANGE:
   case CHANGE_DEPART:
   case CHANGE_UNKNOWN:
-    c->lost = true; // a range of it is deleted, or the file is gone
+    c->lost = true; // for example, a range deletion or the removal of the file
     break;
   }
   return true;
@@ -116,7 +116,7 @@ void file_changes_entry(struct file_changes *c, const bson_t *entry) {
   if (!c->lost) changes_each(entry, note_change, c);
 }
 
-// --- what was noted ---
+// --- Reading the recorded changes ---
 
 size_t file_changes_count(const struct file_changes *c) {
   return map_count(c->changed);

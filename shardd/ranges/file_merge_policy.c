@@ -1,7 +1,8 @@
 // See file_merge_policy.h.
 #include "shardd/ranges/file_merge_policy.h"
 
-enum { LEAST_BYTES = 64 * 1024 }; // what a file counts at least: tiny ones are worth it whatever their proportions
+// A smaller file counts as this size, so that tiny files are merged regardless of their proportions.
+enum { LEAST_BYTES = 64 * 1024 };
 
 static bool is_small(const struct mergeable *f, int64_t target) {
   return !f->excluded && f->bytes < target;
@@ -15,7 +16,7 @@ static bool better(const struct merge_run *a, const struct merge_run *than) {
   return a->n != than->n ? a->n > than->n : a->bytes < than->bytes;
 }
 
-// The longest run that begins at files[at]; n 0: none does.
+// Finds the longest valid run that begins at files[at]. Sets out->n to 0 if there is none.
 static void run_from(const struct mergeable *files, size_t n, size_t at, int64_t target, struct merge_run *out) {
   struct merge_run run = {.n = 0};
   int64_t weights = 0, largest = 0;

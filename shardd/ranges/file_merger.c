@@ -11,10 +11,10 @@
 #include "shardd/ranges/file_merge.h"
 
 enum {
-  SOON_MS = 200,   // after a merge
+  SOON_MS = 200,   // the pause after a merge
   LOOK_MS = 1000,  // how soon a changed parameter is noticed
   TURN_MS = 10,    // between checks whether the running merge has finished
-  MAX_BACKOFF = 6, // after failures the interval doubles so many times
+  MAX_BACKOFF = 6, // each failure doubles the interval, at most this many times
 };
 
 struct file_merger {
@@ -22,7 +22,7 @@ struct file_merger {
   struct file_merge *running; // NULL = none
   int failures;               // since the last success
   int64_t started, done, abandoned;
-  int64_t files, documents, bytes, blocked_us; // of those that were done
+  int64_t files, documents, bytes, blocked_us; // the totals of the completed merges
 };
 
 struct file_merger *file_merger_new(struct shard *sh) {
@@ -52,12 +52,12 @@ void file_merger_status(const struct file_merger *m, bson_t *reply) {
   bson_append_document_end(reply, out);
 }
 
-// --- what is worth it ---
+// --- Choosing the files ---
 
 struct search {
   const struct shard *sh;
   struct arena *a;
-  struct file_merge *out; // the best of what was looked at; run.n 0 = nothing yet
+  struct file_merge *out; // the best merge so far; run.n is 0 if there is none
 };
 
 static void add_file(struct mergeable *list, size_t *n, const struct range_file *f) {
@@ -67,7 +67,7 @@ static void add_file(struct mergeable *list, size_t *n, const struct range_file 
   list[(*n)++] = (struct mergeable){.file = f->id, .bytes = f->bytes};
 }
 
-// In the order of the shard key: a file's place is that of its first interval. Those without any come last.
+// Lists the collection's files in shard key order, by the first interval of each. Files without an interval come last.
 static size_t list_files(const struct search *s, const struct collection *c, struct mergeable **out) {
   struct mergeable *list = arena_alloc(s->a, (c->n_files + 1) * sizeof *list);
   size_t n = 0;
@@ -118,7 +118,7 @@ static bool merge(struct operation *op, struct file_merger *g, struct file_merge
   g->started++;
   g->running = m;
   bool ok = file_merge_run(op, m, err);
-  if (g->running == m) g->running = NULL; // another one, when this member is primary again already
+  if (g->running == m) g->running = NULL; // a later term may already have started another merge
   if (ok) {
     count_done(g, m);
     say_done(m, loop_now_ms(op->loop) - began);
@@ -130,7 +130,7 @@ static bool merge(struct operation *op, struct file_merger *g, struct file_merge
   return false;
 }
 
-// Whether something was merged, so that there may be more.
+// Runs the best merge. Returns true if it has merged files, in which case there may be more to merge.
 static bool merge_best(struct operation *op, struct file_merger *g) {
   struct file_merge *m = arena_zalloc(op->arena, sizeof *m);
   struct search s = {.sh = g->sh, .a = op->arena, .out = m};
@@ -174,7 +174,7 @@ void file_merger_run(struct operation *op, void *merger) {
   int64_t last = loop_now_ms(op->loop);
   bool more = false;
   while (op_sleep(op, more ? SOON_MS : LOOK_MS, &err)) {
-    int64_t wait = interval_ms(g); // 0: switched off
+    int64_t wait = interval_ms(g); // 0 = merging is disabled
     if (!wait || (!more && loop_now_ms(op->loop) - last < wait)) continue;
     if (!fail_point_pause(op, FAIL_suspendRangeFileMerge, &err)) return;
     more = merge_best(op, g);

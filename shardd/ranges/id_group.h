@@ -10,7 +10,7 @@ struct id_group {
   struct collection *collection;
   struct scan *scan;
   bson_value_t id;
-  size_t examined;   // rows
+  size_t examined;   // the number of rows read
   size_t sent_bytes; // see id_group_admit()
 };
 

@@ -20,7 +20,7 @@ struct merge_request {
   bool unsplittable;
 };
 
-// bounds: [min, max]. A text: what is wrong with it, in the older style.
+// Parses `bounds: [min, max]`. Returns NULL on success, or else the message for an old-style error reply.
 static const char *read_bounds(struct request *r, struct merge_request *m) {
   bson_t bounds, min, max;
   if (!doc_doc(r->body, "bounds", &bounds)) return "no bounds were specified";
@@ -61,7 +61,7 @@ static bool merge_held(struct operation *op, struct shard *sh, const struct merg
   // An index build finds duplicates only within a file, so an unsharded collection must have only one.
   if (m->unsplittable && !file_merger_merge_all(op, sh->file_merger, uuid, err)) return false;
   ok = tell_config(op, sh, m, uuid, err);
-  metadata_renew(op, sh->metadata, m->ns, "a merge"); // also after a failure, whose commit may have happened
+  metadata_renew(op, sh->metadata, m->ns, "a merge"); // even after an error, because the commit may have succeeded
   return ok;
 }
 

@@ -1,5 +1,5 @@
-// The registry of range deletions, and the worker that takes one ready task after the other (range_deletion_work.c does
-// it).
+// The registry of range deletions, and the worker that runs the ready tasks one at a time. range_deletion_work.c
+// deletes the documents.
 #include "shardd/ranges/range_deleter.h"
 
 #include <stdlib.h>
@@ -14,14 +14,14 @@
 #include "shardd/ranges/range_deletion_work.h"
 #include "shardd/ranges/range_ownership.h"
 
-enum { RETRY_MS = 1000 }; // after a failure, and while readers are waited for without being told of their end
+enum { RETRY_MS = 1000 }; // the pause after a failed deletion
 
 struct range_task {
-  struct arena *arena; // of doc and the keys; replaced when the document changes
+  struct arena *arena; // holds `doc` and the keys; replaced when the document changes
   struct range_deletion_doc doc;
   struct key min, max;
-  int64_t ready_ms;  // since when it is not pending, here (loop time)
-  uint64_t ready_at; // the same moment as the time of the last applied entry
+  int64_t ready_ms;  // the loop time at which this member first saw the task ready
+  uint64_t ready_at; // the same moment as a cluster time, from the last applied entry
 };
 
 struct range_deleter {
@@ -50,12 +50,12 @@ void range_deleter_free(struct range_deleter *d) {
 }
 
 void range_deleter_wake(struct range_deleter *d) {
-  if (map_count(d->tasks)) event_signal(&d->changed); // every request ends here
+  if (map_count(d->tasks)) event_signal(&d->changed); // cheap, because every request calls this at its end
 }
 
 // --- the registry ---
 
-// A task may be older than the last fields of the shard key.
+// Extends a task's bounds if the shard key has been refined since the task was written.
 static void refine_bounds(struct range_deleter *d, struct arena *a, struct range_deletion_doc *t) {
   const struct collection *c = store_collection_by_uuid(d->sh->node.store, t->collection);
   struct shard_key key;
@@ -111,8 +111,9 @@ void range_deleter_load(struct range_deleter *d) {
   range_deleter_reread(d);
 }
 
-// On a secondary the deletions come whoever reads. The range is ready to be deleted: it has moved away for good, so a
-// table known before that must not be read by any more. The primary is about to delete: who reads by such a table ends.
+// Protects a secondary's readers, because it applies the primary's deletions without waiting for them. When a task
+// becomes ready, the range has left for good, so the cached routing table is discarded. When the primary marks the task
+// as `processing`, the readers that still use such a table are killed.
 static void follow_primary(struct range_deleter *d, const struct range_task *t, bool was_ready) {
   if (!was_ready && !t->doc.pending) metadata_change_applied(d->sh->metadata, t->doc.ns);
   if (t->doc.processing && !repl_is_primary(d->sh->node.repl))
@@ -264,7 +265,8 @@ size_t range_deleter_count(const struct range_deleter *d) {
 
 // Returns the rest of a ready task's delay, or 0.
 static int64_t remaining_delay_ms(const struct range_deleter *d, const struct range_task *t) {
-  // Without its collection there is nothing to wait for, and the same collection may come back.
+  // A task whose collection is gone needs no delay. It must end soon, because the same collection may return to this
+  // shard.
   if (t->doc.now || !store_collection_by_uuid(d->sh->node.store, t->doc.collection)) return 0;
   return BSON_MAX(t->ready_ms + d->sh->parameters.orphan_cleanup_delay_secs * 1000 - loop_now_ms(d->sh->loop), 0);
 }
@@ -317,8 +319,8 @@ void range_deleter_each_waiting(const struct range_deleter *d, const uint8_t col
 
 struct pick {
   struct range_deleter *d;
-  const struct range_task *task; // the one to work on
-  int64_t wait_ms;               // until another one may be ready
+  const struct range_task *task; // the task to run next
+  int64_t wait_ms;               // the time until the next delay ends
 };
 
 static bool pick_ready(void *ctx, const void *key, size_t len, void *value) {
@@ -326,18 +328,19 @@ static bool pick_ready(void *ctx, const void *key, size_t len, void *value) {
   const struct range_task *t = value;
   if (t->doc.pending) return true;
   const struct collection *c = store_collection_by_uuid(p->d->sh->node.store, t->doc.collection);
-  if (c && namespace_is_aside(c->ns)) return true; // resharded: all of it goes soon
+  if (c && namespace_is_aside(c->ns)) return true; // a resharding has replaced it, so it is dropped soon
   int64_t left = remaining_delay_ms(p->d, t);
   if (left > 0) {
     if (left < p->wait_ms) p->wait_ms = left;
     return true;
   }
-  if (metadata_has_older_users(p->d->sh->metadata, t->doc.ns, t->min, t->max)) return true; // leave() wakes us
+  // leave() in version_check.c wakes the worker.
+  if (metadata_has_older_users(p->d->sh->metadata, t->doc.ns, t->min, t->max)) return true;
   p->task = t;
   return false;
 }
 
-// What the worker does with the task it picked: its own copy, since the registry changes with the log.
+// Runs one task. It uses a copy of the document, because applied entries can change the registry while it yields.
 static bool work_on(struct operation *op, struct range_deleter *d, const struct range_task *t, struct error *err) {
   struct range_deletion_doc doc;
   bool owned;
@@ -362,7 +365,7 @@ void range_deleter_run(struct operation *op, void *deleter) {
       event_wait_for(op, &d->changed, p.wait_ms, &timed_out, &err);
     } else if (!work_on(op, d, p.task, &err)) {
       log_warn("RANGEDEL", "Failed to delete an orphaned range; retrying", "error:e", &err);
-      arena_reset(op->arena); // with it what the failed try still has locked
+      arena_reset(op->arena); // also releases the locks that the failed attempt still holds
       op_sleep(op, RETRY_MS, &err);
     }
     arena_reset(op->arena);

@@ -1,5 +1,6 @@
-// Deletes a range: file by file, each in slices of a few hundred documents that are log entries of their own (so that
-// neither the loop nor a secondary ever stands still for long), or by unlinking the file when nothing else lives in it.
+// Deletes a range file by file. A file that holds nothing else is unlinked. Any other file is processed in slices of a
+// few hundred documents. Each slice is a separate log entry, so that neither the event loop nor a secondary is blocked
+// for long.
 #include "shardd/ranges/range_deletion_work.h"
 
 #include "common/base/clock.h"
@@ -10,14 +11,14 @@
 #include "common/repl/pause.h"
 #include "common/service/faults/fail_points.h"
 
-enum { NAMED_DOCUMENTS = 2000 }; // in one entry, of a file that is unlinked
+enum { NAMED_DOCUMENTS = 2000 }; // the most `_id`s that one entry lists for a file that will be unlinked
 
 struct range {
   struct key min, max;
-  bool from_start, to_end; // min is the key space's beginning, max its end
+  bool from_start, to_end; // `min` is the start of the key space, and `max` is its end
 };
 
-// Whether interval i of the collection overlaps the range, and whether it lies wholly inside.
+// Returns true if interval i of the collection overlaps the range. Sets *inside if it lies entirely within the range.
 static bool interval_overlaps(const struct collection *c, size_t i, const struct range *r, bool *inside) {
   bool last = i + 1 == c->n_intervals;
   struct key from = c->intervals[i].min;
@@ -34,8 +35,8 @@ struct file_plan {
   bool unlink; // all of its intervals are in the range
 };
 
-// Documents of a key are in the file whose interval holds the key: a range that comes back gets a file of its own, and
-// only when nothing of it is left here.
+// Lists the files whose intervals overlap the range. No other file can have its documents, because a range that returns
+// to this shard gets a new file only after all of its old documents are deleted.
 static size_t plan_files(struct arena *a, const struct collection *c, const struct range *r, struct file_plan **out) {
   struct file_plan *plans = arena_zalloc(a, (c->n_intervals + 1) * sizeof *plans);
   size_t n = 0;
@@ -57,15 +58,16 @@ static size_t plan_files(struct arena *a, const struct collection *c, const stru
   return n;
 }
 
-// One entry: a slice of the documents of one file, and the count as of the slices before.
+// Deletes one slice of a file's documents in one log entry. The entry also stores the task, with the count of orphans
+// from before this slice.
 static bool delete_slice(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
                          const struct range *r, uint32_t file, struct slice_result *result, struct error *err) {
   char uuid[37];
   uuid_text(t->collection, uuid);
   if (!repl_await_resume(op, sh->node.repl, err)) return false;
   struct write *w = write_begin(op, sh->node.repl);
-  const char *slice = arena_printf(op->arena, "slice/%s", uuid);               // one pacer of a collection at a time
-  while (!write_lock_name(w, slice) || !write_lock_namespace(w, t->ns, false)) // a wait for one frees the other
+  const char *slice = arena_printf(op->arena, "slice/%s", uuid); // allows one slice of a collection at a time
+  while (!write_lock_name(w, slice) || !write_lock_namespace(w, t->ns, false)) // a wait for one lock releases the other
     if (!write_wait(op, w, err)) return false;
   write_atomic(w); // a `depart` change preserves only the documents that its own entry deletes
   if (!local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, t), err)) return false;
@@ -83,7 +85,7 @@ static bool delete_slice(struct operation *op, struct shard *sh, const struct ra
   return true;
 }
 
-struct deleting { // the documents of one file
+struct deleting { // the deletion of the range's documents from one file
   struct shard *sh;
   struct range_deletion_doc *task;
   const struct range *range;
@@ -132,7 +134,7 @@ static bool name_some(struct operation *op, void *ctx, bool *more, struct error 
     if (!op_yield(op, err)) return false;
   }
   scan_save(x->scan);
-  if (bson_empty(ids)) return true; // also of a file that cannot be read: it is to go all the same
+  if (bson_empty(ids)) return true; // even if the scan has failed, because an unreadable file must be removed too
   if (!repl_await_resume(op, x->sh->node.repl, err)) return false;
   struct write *w = write_begin(op, x->sh->node.repl);
   write_of_move(w);
@@ -140,7 +142,8 @@ static bool name_some(struct operation *op, void *ctx, bool *more, struct error 
   return write_commit(op, w, err);
 }
 
-// Readers of the log learn which documents go with a file. Whoever takes over an interrupted task names them again.
+// Logs the `_id`s of a file that will be unlinked, so that readers of the log learn which documents it had. A new
+// primary that resumes the task logs them again.
 static bool name_documents(struct operation *op, struct shard *sh, struct collection *c, uint32_t file,
                            struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -156,16 +159,17 @@ static bool all_go(const struct collection *c, const struct file_plan *plans, si
   return unlinked > 0 && unlinked == active;
 }
 
-// The last entry: files that held nothing else are forgotten, and the task with them.
+// Logs the last entry, which removes the task and the files that held nothing but the range.
 static bool finish(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
                    const struct file_plan *plans, size_t n, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_is_patient(w);
-  if (!write_await_namespace(op, w, t->ns, true, err)) return false; // files go: a change of the catalog
+  // exclusive, because removing files changes the catalog.
+  if (!write_await_namespace(op, w, t->ns, true, err)) return false;
   struct collection *c = store_collection_by_uuid(sh->node.store, t->collection);
   write_atomic(w);
   if (c && t->left_at) change_depart(write_changes(w), t->collection, t->left_at);
-  if (c && all_go(c, plans, n)) { // somebody has to take the intervals
+  if (c && all_go(c, plans, n)) { // no file would remain, so a new empty file takes the intervals
     struct key min = bound_key(op->arena, t->min), max = bound_key(op->arena, t->max);
     uint32_t file = store_next_file_id(sh->node.store);
     change_file(write_changes(w), t->collection, file, min, max);
@@ -210,7 +214,8 @@ bool range_deletion_work(struct operation *op, struct shard *sh, struct range_de
   t->processing = true;
   if (!local_put_now(op, &sh->node, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, t), err)) return false;
   if (!fail_point_pause(op, FAIL_hangBeforeDoingDeletion, err)) return false;
-  // Others ran. The files of now stay until the end: files that overlap the range of a task are not merged.
+  // Look the collection up again, because the fiber has yielded. Its current files remain until the task ends, because
+  // files that overlap a task's range are not merged.
   c = store_collection_by_uuid(sh->node.store, t->collection);
   if (c) collection_ref(c);
   bool ok = !c || delete_files(op, sh, t, c, err);

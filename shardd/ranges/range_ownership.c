@@ -1,4 +1,4 @@
-// Whether a range that is to be deleted belongs to this shard.
+// See range_ownership.h.
 #include "shardd/ranges/range_ownership.h"
 
 #include <string.h>
@@ -26,7 +26,8 @@ static bool owns_part(struct operation *op, struct shard *sh, const struct range
   return same || error_set(err, ERR_ConflictingOperationInProgress, "%s was renamed, refined or dropped meanwhile", ns);
 }
 
-// Asked for by its UUID: its name may change at any time, there and here one after the other.
+// The collection is looked up by UUID, because a rename changes its name on the config server and on this shard at
+// different times.
 bool range_is_owned(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, bool *owned,
                     struct error *err) {
   bson_t *filter = arena_bson(op->arena);

@@ -1,12 +1,13 @@
-// The last check before documents are deleted.
+// The last safety check before a range deletion removes documents.
 #ifndef SHARDLET_SHARDD_RANGE_OWNERSHIP_H
 #define SHARDLET_SHARDD_RANGE_OWNERSHIP_H
 
 #include "shardd/migration/migration_documents.h"
 #include "shardd/shard.h"
 
-// Whether a part of the task's range is this shard's, by the config server. It never is as long as the rules of
-// range_deleter.h hold; documents are worth the question. err: the config server did not answer.
+// Asks the config server whether this shard owns any part of the task's range. That never happens as long as the rules
+// of range_deleter.h hold, but a mistake would lose documents, so the extra query is worthwhile. Fails if the config
+// server does not reply.
 bool range_is_owned(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, bool *owned,
                     struct error *err);
 

@@ -9,8 +9,8 @@ static const char *unfit_because(const struct index *i) {
   if (!index_form_is_of_values(i->form)) return "Index key is not of the fields' values.";
   if (i->partial_filter) return "Index key is partial.";
   if (i->sparse) return "Index key is sparse.";
-  // The _id index serves a collection that moves as a whole, in whatever order. Only that of a time series
-  // collection can be multikey.
+  // The _id index is exempt from these two checks, because it serves a collection that moves as a whole, for which the
+  // order does not matter. An _id index can be multikey only in a time series collection.
   if (i->form->collation && i->id != 0) return "Index has a non-simple collation.";
   if (i->multikey && i->id != 0) return "Index key is multikey.";
   if (!i->ready) return "Index is still being built.";

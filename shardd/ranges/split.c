@@ -156,7 +156,8 @@ static bool tell_config(struct operation *op, struct shard *sh, const struct spl
   return config_call(op, sh, cmd, NULL, err);
 }
 
-// Whether the chunks are what the split was to make: then it was done before (by a try whose answer was lost).
+// Returns true if the chunks already have the requested bounds. An earlier attempt whose reply was lost has then done
+// the split.
 static bool already_split(struct operation *op, const struct shard *sh, const struct split_request *s,
                           const struct routing *r) {
   struct error err = {0};
@@ -179,8 +180,8 @@ static bool split_held(struct operation *op, struct shard *sh, const struct spli
   routing_unref(r);
   if (!ok || done) return ok;
   ok = tell_config(op, sh, s, err);
-  // Also after a failure, whose commit may have happened. A split lifts this shard's version to the collection's major:
-  // a router that is behind must be told so by the next request.
+  // Refresh even after an error, because the commit may have succeeded. A split raises this shard's major version to
+  // that of the collection, so the next request of a stale router must be rejected.
   metadata_renew(op, sh->metadata, s->ns, "a split");
   return ok;
 }

@@ -11,10 +11,11 @@ struct splitter {
   const struct index *index;
   bool exact; // the index has the shard key's fields and no more: its keys are shard keys
   struct split_points *points;
-  struct arena *scratch; // a document's key
+  struct arena *scratch; // holds the key of the current document
 };
 
-// The row's shard key: its index key, or for a longer index taken from its document. NULL document: it went away.
+// Passes a row's shard key to the split point algorithm. The shard key is the row's index key, or it is extracted from
+// the document if the index has further fields. A row whose document has been deleted is skipped.
 static bool feed_row(struct splitter *s, struct scan *scan, const struct scan_row *row, struct error *err) {
   const bson_t *doc = NULL, *values;
   struct key key = row->key;

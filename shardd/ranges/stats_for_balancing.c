@@ -1,7 +1,7 @@
 // _shardsvrGetStatsForBalancing: how much data this shard has of each collection, without orphans.
 //
-// size = floor(data size / records) * (records - orphans): what the balancer compares: rounded like this, or
-// the split points of the balancer and of a shard differ.
+// The balancer compares the size floor(data size / records) * (records - orphans). It must be rounded in this way, or
+// the balancer and the shard would compute different split points.
 //
 // With `withOrphans: true`, each row also has `orphans: [{_id, min, max, delayMs}]`. These are the ranges whose
 // orphans would outlast much of a recipient's wait. `delayMs` is 0 if only a reader keeps them.
@@ -9,12 +9,12 @@
 #include "common/bson/doc_array.h"
 #include "shardd/ranges/range_deleter.h"
 
-enum { MAX_ORPHAN_BYTES = 4 * 1024 * 1024 }; // of one reply
+enum { MAX_ORPHAN_BYTES = 4 * 1024 * 1024 }; // the limit for one reply
 
 struct orphan_list {
   struct arena *arena;
   struct bson_array rows;
-  size_t bytes; // of the rows of all collections
+  size_t bytes; // the size of the rows of all collections so far
 };
 
 static void add_orphans(void *ctx, const struct range_deletion_doc *task, int64_t delay_ms) {

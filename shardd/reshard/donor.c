@@ -20,13 +20,13 @@ enum {
 struct donor {
   struct arena *arena, *scratch; // `scratch` is reset for each document
   struct store *store;
-  struct collection *collection; // referenced for the capture
+  struct collection *collection; // holds a reference for the capture
   struct capture *capture;
   struct outbox *outbox; // NULL before donor_prepare()
   struct walk sample, clone;
   struct tally *tally;          // the checksum of the owned documents; NULL until the clone has finished
   uint8_t successor[16];        // the UUID of the new collection
-  struct session_scan *records; // NULL until the first ones are sent
+  struct session_scan *records; // NULL until the first records are sent
   bool first;                   // this donor has the number 0
   bool defers_records;          // see donor_defer_records()
   bool records_read;            // all stored records are sent; the capture has the newer ones

@@ -14,10 +14,10 @@
 struct reshard_participant {
   struct shard *sh;
   struct arena *arena;
-  uint8_t id[16];                 // of the attempt; also the UUID of the new collection, if the change copies
+  uint8_t id[16];                 // the attempt's id; also the UUID of the new collection, if the change copies
   const char *ns, *coordinator;   // the collection, and the name of the coordinating shard
-  const char *owner;              // of its critical section
-  const bson_t *request;          // of the step "begin"
+  const char *owner;              // the owner name of its critical section
+  const bson_t *request;          // the request of the step "begin"
   struct ns_metadata *metadata;   // pinned
   struct routing *routing;        // the table at the time when migrations were stopped; NULL before that
   struct donor *donor;            // NULL if this shard sends no documents

@@ -52,7 +52,8 @@ static enum step find_existing(struct receiver *rx, struct collection *c, const 
   return STEP_DONE;
 }
 
-// It needs no lock, because only this donor writes these documents, and its previous batch has been applied.
+// Deletes this donor's documents with the `_id` of `doc`. It needs no lock, because only this donor writes these
+// documents, and its previous batch has been applied.
 static bool delete_group(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
   bson_value_t id;
   struct scan_row row;

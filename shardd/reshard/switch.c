@@ -17,12 +17,13 @@ enum {
   FINAL_DOCUMENTS = 200, // a backlog of this size can be sent in a few milliseconds
   FINAL_BYTES = 512 * 1024,
   ROUND_MS = 250,
-  TOLERATED_STALLS = 2,  // this many rounds may fail to reduce the backlog before the throttle starts
-  THROTTLE_STEP_MS = 4,  // each further such round raises the throttle by this much, and by an eighth
-  THROTTLE_MILD_MS = 16, // below this, so does a round that gains less than half of the changes that it sends
+  TOLERATED_STALLS = 2, // this many rounds may fail to reduce the backlog before the throttle starts
+  THROTTLE_STEP_MS = 4, // each further such round raises the throttle by this much, and by an eighth
+  // Below this throttle, a round also counts if the backlog shrinks by less than half of the changes that it sends.
+  THROTTLE_MILD_MS = 16,
   THROTTLE_MAX_MS = 400,
   SURGE_DOCUMENTS = 5000,       // the throttle grows by half if the backlog exceeds its peak by this much
-  MAX_ROUNDS_WITHOUT_GAIN = 40, // with the maximum throttle and without a new low of the backlog
+  MAX_ROUNDS_WITHOUT_GAIN = 40, // the rounds at the maximum throttle that may pass without a new low of the backlog
 };
 
 // The limits of one try to switch.
@@ -339,7 +340,7 @@ bool switch_over(struct operation *op, struct lead *co, const bson_t *commit, co
                            .catch_up = {.co = co},
                            .drain_limit_ms = DRAIN_INITIAL_MS,
                            .block_limit_ms = BLOCK_INITIAL_MS};
-  // The coordinator document contains both, and a find must be able to return it.
+  // The coordinator document contains the commit and the outcome, and a find must be able to return it.
   if (commit->len + outcome->len > DOC_MAX_BYTES / 4 * 3)
     return error_set(err, ERR_BSONObjectTooLarge, "The bounds of the new chunks and zones are too large together");
   return op_in_batches(op, try_to_switch, &s, err);

@@ -11,7 +11,7 @@ struct walk {
   struct shard *sh;
   const struct routing *routing; // must outlive the walk
   int64_t end_rid;     // this and later record ids are skipped; otherwise a bulk load could prolong the walk forever
-  struct arena *arena; // of the scan
+  struct arena *arena; // holds the scan
   struct scan *scan;   // NULL between two files
   uint32_t file;
   struct id_set visited_files; // the ids of the files whose scan has started

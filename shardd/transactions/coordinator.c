@@ -38,8 +38,8 @@ struct participant {
   bool ok;          // the last request to this shard has succeeded
   bool unavailable; // that request has failed without a conclusive reply
   bool has_missed_decision;
-  char message[256]; // of the error, if the shard has failed to prepare
-  int32_t code;      // of the same error
+  char message[256]; // the error message if the shard has failed to prepare
+  int32_t code;      // the code of that error
 };
 
 // The two-phase commit of one transaction.
@@ -49,7 +49,7 @@ struct coordination {
   int64_t txn_number;
   struct participant *others;
   size_t n;
-  uint64_t time; // of the commit
+  uint64_t time; // the commit time
   bool commit;
   bool displaced;       // the router has sent DISPLACED_FIELD
   bool outcome_unknown; // the decision was proposed, but only the Raft log shows whether it has committed
@@ -114,7 +114,7 @@ static const struct participant *first_failed(const struct coordination *c) {
 struct repetition {
   struct coordination *c;
   void (*send)(struct operation *op, size_t i, void *coordination);
-  bool is_vote;   // any other failure decides the phase
+  bool is_vote;   // this is the prepare phase, which any conclusive failure decides
   int64_t end_ms; // no round starts after this loop time
 };
 
