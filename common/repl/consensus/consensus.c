@@ -1,7 +1,8 @@
-// Driving raft_step(): events in, updates out, and who owns which memory (reference: libraft 0.22.1, raft.h).
+// Passes events to raft_step() and carries out its updates (reference: libraft 0.22.1, raft.h).
 //
-// An entry's data stays in its struct entry; libraft only ever sees pointers to it and looks into changes of members.
-// The "batch" that libraft frees or hands back is a token of one byte.
+// The data of an entry stays in its struct entry. libraft only gets pointers to it, and it reads only membership
+// changes. libraft frees or returns a "batch" with the entries, so it gets a dummy allocation of one byte, called a
+// token.
 #include "common/repl/consensus/consensus.h"
 
 #include <stdlib.h>
@@ -30,7 +31,7 @@ static void mark_set(struct snapshot_mark *to, uint64_t index, uint64_t term, st
   entry_unref(old);
 }
 
-// --- configurations that were applied: a snapshot needs the one in force at its index ---
+// --- applied configurations, which are kept because a snapshot needs the one in force at its index ---
 
 static void configurations_drop(struct consensus *c, size_t n) {
   for (size_t i = 0; i < n; i++) entry_unref(c->configurations[i].entry);
@@ -160,7 +161,7 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   if (u.flags & RAFT_UPDATE_SNAPSHOT) take_snapshot(c, &u);
   if (u.flags & RAFT_UPDATE_MESSAGES)
     for (unsigned i = 0; i < u.messages.n; i++) send_message(c, &u.messages.batch[i]);
-  // Fault 2 made it go back; nothing that is committed ever is not.
+  // Fault 2 can move libraft's commit index back. A committed entry stays committed, so only an increase is accepted.
   if (raft_commit_index(&c->raft) > c->commit) c->commit = raft_commit_index(&c->raft);
   uint64_t leader = consensus_leader(c);
   if (leader) c->leader_seen = c->now;
@@ -176,12 +177,12 @@ void consensus_step_or_die(struct consensus *c, struct raft_event *e) {
               (int32_t)e->type, raft_strerror(rv), c->raft.errmsg);
 }
 
-// --- life ---
+// --- creation and start ---
 
 struct consensus *consensus_new(const struct consensus_options *o, const struct consensus_output *output) {
   struct consensus *c = calloc(1, sizeof *c);
   if (!c || raft_init(&c->raft, NULL, NULL, o->id, o->address)) log_fatal("REPL", "Out of memory in consensus", NULL);
-  c->raft.tracer = NULL; // the built-in one writes into a static buffer
+  c->raft.tracer = NULL; // libraft's built-in tracer writes into a static buffer
   raft_seed(&c->raft, o->seed);
   raft_set_election_timeout(&c->raft, o->election_timeout_ms);
   raft_set_heartbeat_timeout(&c->raft, o->heartbeat_ms);
@@ -231,7 +232,7 @@ size_t consensus_stored_members(const struct consensus_state *s) {
   return n;
 }
 
-// What libraft only asserts in builds that assert.
+// Checks the conditions that libraft only asserts, and therefore does not check in a build without assertions.
 static bool state_valid(const struct consensus_state *s, struct error *err) {
   const char *why = NULL;
   if (!s->snapshot.index && s->n && (s->first != 1 || s->heads[0].type != ENTRY_CHANGE))
@@ -296,7 +297,7 @@ bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_s
 // --- events ---
 
 void consensus_set_now(struct consensus *c, uint64_t now) {
-  if (now > c->now) c->now = now; // raft subtracts times without a sign
+  if (now > c->now) c->now = now; // The time must never go back, because libraft subtracts times as unsigned numbers.
 }
 
 // Fault 9, a healthy follower counts as unreachable: at each timeout, libraft stops streaming to every follower that has
@@ -324,7 +325,7 @@ void consensus_announce_commit(struct consensus *c, uint64_t now) {
 
 void consensus_timeout(struct consensus *c, uint64_t now) {
   consensus_set_now(c, now);
-  // A follower that stood still, for example to apply a large entry, reads the leader's waiting messages first. All
+  // A follower that has stalled, for example to apply a large entry, first reads the leader's waiting messages. All
   // followers apply that entry at the same time, so they would otherwise elect one of themselves.
   if (c->raft.state == RAFT_FOLLOWER && consensus_leader(c) && c->last_timeout <= c->leader_heard &&
       c->now > filter_timer(c) + c->raft.heartbeat_timeout / 5) {
@@ -339,17 +340,18 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
     notes_failover_delayed(c);
     return;
   }
-  // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
-  // twice in a row, so that a slow one that is cut off still steps down. No read relies on this timer.
+  // A leader that has stalled has not read the replies that arrived meanwhile, so the followers get a new period in
+  // which to reply. This never happens twice in a row, so that a slow leader that is cut off still steps down. No read
+  // relies on this timer.
   c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;
   if (c->excused) c->step_down.grace_from = c->now;
   c->last_timeout = c->now;
   // The randomized timeout is at most twice the configured one, so this makes it expire.
   if (filter_is_eager(c) && c->now >= c->raft.election_timer_start + c->raft.heartbeat_timeout)
     c->raft.election_timer_start = c->now - BSON_MIN(c->now, 2 * (uint64_t)c->raft.election_timeout);
-  // Whoever was not elected asks again before it begins another term. libraft asks only the first time, and not at all
-  // after a hand-over: then the term of one whom nobody hears, or who does not stand any more, would grow for as long
-  // as that lasts, and depose whoever leads meanwhile.
+  // A candidate that has not won must pass another pre-vote before it begins the next term. libraft holds a pre-vote
+  // only before the first attempt, and none after a leadership transfer. The term of a candidate that is cut off or no
+  // longer stands would then keep growing, and it would depose any leader that is elected meanwhile.
   if (c->raft.state == RAFT_CANDIDATE && c->now >= raft_timeout(&c->raft)) {
     c->raft.candidate_state.in_pre_vote = true;
     c->raft.candidate_state.disrupt_leader = false;
@@ -379,7 +381,7 @@ void consensus_persisted(struct consensus *c, uint64_t now, size_t writes) {
     if (c->writes[i].report >= c->writes[i].first && c->writes[i].report > report) report = c->writes[i].report;
   c->n_writes -= writes;
   if (writes) memmove(c->writes, c->writes + writes, c->n_writes * sizeof *c->writes);
-  if (report <= c->raft.last_stored) return; // overtaken: raft must not hear of it
+  if (report <= c->raft.last_stored) return; // These writes were superseded, so they must not be reported to libraft.
   struct raft_event e = {.type = RAFT_PERSISTED_ENTRIES, .persisted_entries = {report}};
   consensus_step_or_die(c, &e);
 }
@@ -434,7 +436,8 @@ bool consensus_snapshot(struct consensus *c, uint64_t now, uint64_t index, uint6
   configurations_drop(c, at);
   c->trail.snapshot = index;
   c->trail.snapshot_term = term;
-  if (index > trailing) trail_cut(&c->trail, index - trailing + 1); // libraft's rule
+  // Libraft cuts its own view of the log in the same way.
+  if (index > trailing) trail_cut(&c->trail, index - trailing + 1);
   consensus_step_or_die(c, &e);
   return true;
 }

@@ -1,5 +1,6 @@
-// The filter around raft_step(): keeps away from the faults of libraft 0.22.1, and lets members that are not eligible
-// vote without standing. Each fault was found by simulation; the numbers are those of consensus.h's header comment.
+// The filter around raft_step(). It avoids the bugs of libraft 0.22.1, and it lets ineligible members vote without
+// standing for election. Each bug was found by simulation, and the header comment of consensus.h explains their
+// numbers.
 #include <string.h>
 
 #include "common/base/invariant.h"
@@ -36,8 +37,8 @@ bool filter_incoming(struct consensus *c, const struct consensus_message *m) {
     raft_index match;
     return !(m->rejected && m->term == term && !raft_match_index(&c->raft, m->peer, &match) && m->rejected <= match);
   }
-  case RAFT_MSG_SNAPSHOT: return !consensus_installing(c); // a second one would be leaked
-  case RAFT_MSG_TIMEOUT_NOW: return c->eligible; // who does not stand must not begin a term that nobody can win
+  case RAFT_MSG_SNAPSHOT: return !consensus_installing(c); // libraft would leak a second snapshot
+  case RAFT_MSG_TIMEOUT_NOW: return c->eligible; // An ineligible member must not begin a term that no member can win.
   case RAFT_MSG_VOTE:
     // A leader that restarts quickly must not shorten the failover.
     if (m->pre_vote && m->peer == c->failover.exited && filter_delays_failover(c)) return false;
@@ -47,7 +48,8 @@ bool filter_incoming(struct consensus *c, const struct consensus_message *m) {
   }
 }
 
-// One such refusal may be a late one (fault 1). Not so an unbroken row of them.
+// A single rejection at or below the match index may just be late (fault 1). An unbroken series of them shows that the
+// follower has lost entries.
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m) {
   uint64_t timeout = c->raft.election_timeout;
   raft_index match;
@@ -93,16 +95,17 @@ bool filter_must_step_down(const struct consensus *c) {
   return 2 * recent <= voters;
 }
 
-// Who loses its vote hears of that only when it is committed. Else it could be the only one that holds the change, when
-// the leader dies before others or its own disk have it: it would not stand any more, and not vote for anybody whose
-// log is shorter, though the others cannot do without its vote yet. Of two voters that become one, for ever.
+// Withholds a membership change from the member that loses its vote by it, until the change is committed. If the leader
+// died before its own disk or the other members had the change, that member could be the only one with it. The member
+// would then neither stand nor vote for a candidate with a shorter log, although the others would still need its vote.
+// In a change from two voters to one, the set would never elect a leader again.
 static void keep_from_loser(const struct consensus *c, struct raft_message *m) {
   const struct raft *r = &c->raft;
   struct raft_append_entries *a = &m->append_entries;
   uint64_t change = r->configuration_uncommitted_index;
   if (!change || a->prev_log_index >= change || a->prev_log_index + a->n_entries < change) return;
   if (is_voter(&r->configuration_committed, m->server_id) && !is_voter(&r->configuration, m->server_id))
-    a->n_entries = (unsigned)(change - 1 - a->prev_log_index); // libraft takes the rest for lost, and sends it again
+    a->n_entries = (unsigned)(change - 1 - a->prev_log_index); // libraft treats the rest as lost, and resends it
 }
 
 static bool withholds(const struct consensus *c) {
@@ -165,7 +168,7 @@ static void keep_withheld(const struct consensus *c, struct raft_message *m) {
 }
 
 bool filter_outgoing(struct consensus *c, struct raft_message *m) {
-  if (m->server_id == c->raft.id) return false; // the answer to consensus_force()
+  if (m->server_id == c->raft.id) return false; // This is the reply to the message that consensus_force() has imitated.
   switch (m->type) {
   case RAFT_APPEND_ENTRIES:
     keep_from_loser(c, m);
@@ -173,14 +176,15 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m) {
     return true;
   case RAFT_REQUEST_VOTE: return filter_may_stand(c);
   case RAFT_REQUEST_VOTE_RESULT: {
-    // Fault 3, pre-vote livelock: a refusal must carry the refuser's term, or the one with the best log never learns
-    // that its term is low.
+    // Fault 3, pre-vote livelock: a refusal must carry the term of the member that refuses. Otherwise the candidate
+    // with the newest log never learns that its term is too low.
     struct raft_request_vote_result *r = &m->request_vote_result;
     if (r->pre_vote && !r->vote_granted && raft_current_term(&c->raft) > r->term) r->term = raft_current_term(&c->raft);
     return true;
   }
   case RAFT_APPEND_ENTRIES_RESULT:
-    // Fault 5, the answer to a message of an older term has a random index and may read as a success: a plain refusal.
+    // Fault 5, the reply to a message of an older term has an arbitrary index and can look like a success. It is
+    // therefore turned into an ordinary rejection.
     if (c->stale) {
       m->append_entries_result.rejected = c->stale_previous ? c->stale_previous : 1;
       m->append_entries_result.last_log_index = m->append_entries_result.rejected - 1;
@@ -215,7 +219,8 @@ bool filter_is_eager(const struct consensus *c) {
 }
 
 uint64_t filter_timer(const struct consensus *c) {
-  // Fault 4, a timer in the past: after a member leaves replication the leader's timer stands still.
+  // Fault 4, a timer in the past: libraft stops advancing the leader's timer after a member leaves the replication. The
+  // result is therefore always later than the last timeout.
   uint64_t timer = raft_timeout(&c->raft), step = c->raft.heartbeat_timeout / 5;
   if (filter_is_eager(c)) timer = BSON_MIN(timer, c->raft.election_timer_start + c->raft.heartbeat_timeout);
   return timer > c->last_timeout ? timer : c->last_timeout + (step ? step : 1);
@@ -240,7 +245,8 @@ void filter_repeat_transfer(struct consensus *c) {
 void filter_tick(struct consensus *c) {
   filter_repeat_transfer(c);
   if (c->caretaker_end && c->now >= c->caretaker_end && c->raft.state != RAFT_LEADER) {
-    c->caretaker_end = c->asked = 0; // once: it waits again before the next try
+    // The attempt to become a caretaker has failed, so this member waits again before the next one.
+    c->caretaker_end = c->asked = 0;
     c->leader_seen = c->now;
   }
   if (!consensus_caretaker(c) || !c->asked || consensus_transferring(c)) return;

@@ -1,4 +1,4 @@
-// What the files of consensus share.
+// The state and the functions that the files of the Raft wrapper share.
 #ifndef SHARDLET_REPL_CONSENSUS_INTERNAL_H
 #define SHARDLET_REPL_CONSENSUS_INTERNAL_H
 
@@ -8,9 +8,11 @@
 #include "common/repl/consensus/notes.h"
 #include "common/repl/log/term_index.h"
 
-struct pending_write { // given to the log, not reported back yet
+struct pending_write { // an append that was passed to the log and is not durable yet
   uint64_t first;
-  uint64_t report; // index that raft may hear of when it is durable; < first when it was overtaken as a whole
+  // The index to report to libraft when the append is durable. It is less than `first` if the whole append has been
+  // superseded.
+  uint64_t report;
 };
 
 struct applied_configuration {
@@ -24,7 +26,7 @@ struct consensus {
   struct raft raft;
   struct consensus_output out;
   uint64_t now, last_timeout, last_proposal;
-  bool excused; // the last timeout came late, and was not held against the followers
+  bool excused; // the last timeout came late, so the followers got more time to reply
 
   struct trail trail;
   uint64_t commit, applied;
@@ -35,10 +37,10 @@ struct consensus {
   size_t n_writes, cap_writes;
   struct applied_configuration *configurations; // applied, oldest first; the first is the one the snapshot needs
   size_t n_configurations, cap_configurations;
-  struct members members; // of consensus_members()
+  struct members members; // the cached result of consensus_members()
   struct members moved;   // see consensus_set_addresses()
 
-  struct { // a follower that keeps saying that it has less than it once acknowledged
+  struct { // a follower that keeps rejecting entries that it has acknowledged before
     uint64_t id, since, last;
   } forgetful;
 
@@ -51,9 +53,9 @@ struct consensus {
   bool eligible, eager;
   uint64_t required_term; // see consensus_require_term()
   uint64_t leader_seen;   // when a leader was last known
-  uint64_t leader_heard;  // when one of this term said anything
-  uint64_t asked;         // a member that asked for votes since then, 0 = none
-  uint64_t caretaker_end; // until when this member may stand as caretaker, 0 = may not
+  uint64_t leader_heard;  // when the last message of this term's leader arrived
+  uint64_t asked;         // a member that has requested a vote since then, or 0
+  uint64_t caretaker_end; // the time until which this member may stand as a caretaker; 0 = it may not
 
   struct { // see consensus_set_failover_delay()
     uint32_t delay_ms;
@@ -71,7 +73,7 @@ struct consensus {
 
   struct notes notes;
 
-  // While raft_step() runs: what its arrays stand for.
+  // While raft_step() runs, these fields map the event's libraft entries to the corresponding struct entry.
   struct raft_entry *stepping;
   struct entry *const *stepping_entries;
   size_t n_stepping;
@@ -81,17 +83,20 @@ struct consensus {
 };
 
 // consensus.c
-void *consensus_token(void); // a byte that libraft may free, in the place of data that stays ours
+void *consensus_token(void); // Returns one byte that libraft may free in place of data that this module owns.
 void consensus_set_now(struct consensus *c, uint64_t now);
 int consensus_step(struct consensus *c,
-                   struct raft_event *e); // raft's return code; on success all updates were handed out
-void consensus_step_or_die(struct consensus *c, struct raft_event *e); // for events that must not fail
+                   struct raft_event *e); // Returns libraft's code, and carries out all updates on success.
+void consensus_step_or_die(struct consensus *c, struct raft_event *e); // Ends the process if the step fails.
 void consensus_decode_configuration(const struct entry *e, struct raft_configuration *out);
 
 // consensus_filter.c
-bool filter_incoming(struct consensus *c, const struct consensus_message *m); // false: to be dropped
-bool filter_outgoing(struct consensus *c, struct raft_message *m);            // may change it; false: to be dropped
-// Whether the sender has lost entries that this leader counts as its own: it was restored from a backup.
+// Returns false if the message must be dropped.
+bool filter_incoming(struct consensus *c, const struct consensus_message *m);
+// May change the message. Returns false if it must be dropped.
+bool filter_outgoing(struct consensus *c, struct raft_message *m);
+// Returns true if the sender has lost entries that it has acknowledged to this leader, as after a restore from a
+// backup.
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
 // Sends the entries that are withheld, if any. Call it before an entry is appended or the withholding ends.
 void filter_send_withheld(struct consensus *c);
@@ -107,6 +112,7 @@ bool filter_cannot_commit(const struct consensus *c, const struct raft_event *e)
 // Returns true if the member is eager and may start a new round of pre-votes.
 bool filter_is_eager(const struct consensus *c);
 uint64_t filter_timer(const struct consensus *c);
-void filter_tick(struct consensus *c); // the caretaker's clock and its handing over
+// Ends an expired attempt to become a caretaker, and continues a caretaker's leadership transfer.
+void filter_tick(struct consensus *c);
 
 #endif

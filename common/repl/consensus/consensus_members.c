@@ -1,13 +1,15 @@
-// Who is in the set, and the rules of changing that which libraft does not enforce.
+// The member list, and the rules for membership changes that libraft does not enforce.
 //
-// One change at a time, and none
-// - before an entry of the leader's own term is committed: else committed entries can be lost (the known fault of
-//   single-server changes);
-// - that takes a voter away before a majority of the remaining voters have acknowledged the last change: the others may
-//   not know that they are voters, so an election must not depend on them. They may also be gone for good;
-// - that removes or demotes the leader itself: two leaders in one term were seen. It hands over first;
-// - of more than one voter.
-// And who loses its vote is sent the change only when that is committed (consensus_filter.c).
+// Only one change can be in progress, and it must obey these rules:
+// - An entry of the leader's own term must be committed first. Otherwise committed entries can be lost, which is the
+//   known flaw of Raft's single-server changes.
+// - A voter is removed only after a majority of the remaining voters has acknowledged the previous change. The others
+//   may not know that they are voters, or they may be permanently lost, so an election must not depend on them.
+// - The leader is never removed or demoted, because that has produced two leaders in one term. It first transfers its
+//   leadership.
+// - At most one voter changes.
+//
+// In addition, a member that loses its vote receives the change only after it is committed (consensus_filter.c).
 #include <stdio.h>
 #include <string.h>
 
@@ -103,11 +105,11 @@ bool consensus_can_change(const struct consensus *c) {
   return !change_forbidden(c);
 }
 
-// What is wrong with going from the present members to `next`.
+// Returns the rule that forbids the change from the members `now` to `next`, or NULL if the change is allowed.
 static const char *step_forbidden(const struct consensus *c, const struct members *now, const struct members *next) {
   size_t voters_changed = 0;
   size_t aware = 0;  // remaining voters that have acknowledged the last change
-  bool lost = false; // a voter goes
+  bool lost = false; // the change removes or demotes a voter
   for (size_t i = 0; i < next->n; i++) {
     const struct member *m = &next->list[i], *before = members_find(now, m->id);
     bool was = before && before->role == ROLE_VOTER, is = m->role == ROLE_VOTER;
@@ -138,7 +140,8 @@ bool consensus_change(struct consensus *c, uint64_t now, const struct members *m
   return index ? true : error_set(err, ERR_NotWritablePrimary, "this member is not the leader any more");
 }
 
-// As if a leader of that term had sent it: so term, entry and list of members take the ways that they always take.
+// Imitates an append from a leader of that term, so that the term, the entry and the member list change through the
+// ordinary code.
 bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const struct members *m, struct error *err) {
   if (consensus_installing(c) || !c->trail.last)
     return error_set(err, ERR_OperationFailed, "this member does not have the set's data");
@@ -160,7 +163,7 @@ bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const str
 
 bool consensus_catch_up(struct consensus *c, uint64_t now, uint64_t id) {
   if (now > c->now) c->now = now;
-  // libraft checks none of this, and overwrites memory.
+  // libraft checks none of these conditions, and it corrupts memory if one is violated.
   if (c->raft.state != RAFT_LEADER || c->raft.leader_state.promotee_id) return false;
   const struct member *m = members_find(consensus_members(c), id);
   if (!m || m->role == ROLE_VOTER) return false;
@@ -170,8 +173,8 @@ bool consensus_catch_up(struct consensus *c, uint64_t now, uint64_t id) {
   return true;
 }
 
-// One that has everything needs no catching up. libraft would begin it nevertheless and notice the end with the next
-// entry only: in a set in which nobody writes, never, and no other change of members could be made meanwhile.
+// A member that has the whole log needs no catch-up. libraft would start one anyway, and would notice its end only with
+// the next entry. In a set without writes it would never end, and it would block all other membership changes.
 bool consensus_caught_up(const struct consensus *c, uint64_t id) {
   int status;
   if (consensus_match(c, id) == c->trail.last) return true;
@@ -192,7 +195,7 @@ bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id, const ch
   if (now > c->now) c->now = now;
   const struct member *m = members_find(consensus_members(c), id);
   if (!m || m->role != ROLE_VOTER || id == c->raft.id)
-    return false; // 0 would let libraft choose, maybe one of priority 0
+    return false; // With the id 0, libraft would choose the successor itself, and might choose one with priority 0.
   ensure_entry_of_term(c);
   struct raft_event e = {.type = RAFT_TRANSFER};
   e.transfer.server_id = id;

@@ -1,10 +1,10 @@
-// Raft's messages as bytes. Everything that comes in is checked: libraft checks nothing.
+// Encodes and decodes Raft's messages. Every incoming message is validated here, because libraft validates nothing.
 //
 //   u32 length of what follows | u8 kind | u8 flags | u16 version | u64 term, index, index_term, last, commit,
 //   rejected, configuration_index | u32 n entries | n x {u64 term, u8 type, u32 length, data} | u32 length, members |
 //   u32 length, snapshot
 //
-// Little-endian. A second version of the format would have another version number and be refused by this one.
+// All numbers are little-endian. A message with another version number is rejected.
 #include "common/repl/consensus/consensus.h"
 
 #include <stdlib.h>
@@ -104,7 +104,7 @@ static bool get_entries(struct cursor *c, struct consensus_message *m) {
   return true;
 }
 
-// What libraft relies on without looking.
+// Checks the conditions that libraft assumes without checking them.
 static bool plausible(const struct consensus_message *m) {
   if (!m->term || (m->index && !m->index_term)) return false;
   switch (m->kind) {
@@ -136,7 +136,7 @@ bool message_decode(const uint8_t *data, size_t len, struct consensus_message *o
     out->configuration = get_blob(&c, ENTRY_CHANGE, out->index_term);
     out->snapshot = get_blob(&c, ENTRY_COMMAND, out->index_term);
   } else if (ok) {
-    ok = get_u64(&c) == 0; // neither members nor a snapshot
+    ok = get_u64(&c) == 0; // the lengths of the members and of the snapshot must both be 0
   }
   if (ok && !c.bad && !c.left && plausible(out)) return true;
   message_clear(out);

@@ -1,9 +1,10 @@
-// Messages of other members, as events for libraft. The faults' numbers are those of consensus.h.
+// Turns the messages of other members into events for libraft. consensus.h explains the numbered faults.
 #include "common/base/log.h"
 #include "common/repl/consensus/consensus_internal.h"
 
-// Fault 6, two changes of members and one rollback: a change on top of one that we hold as uncommitted proves that one
-// committed. libraft does not draw that conclusion, and would later roll back two steps. So it is told first.
+// Fault 6, a rollback across two membership changes: a new change proves that the previous one is committed, even if
+// this member still regards it as uncommitted. libraft does not draw that conclusion, and it could later roll back both
+// changes. This function therefore first reports the previous change as committed.
 static void confirm_change(struct consensus *c, const struct raft_append_entries *a) {
   uint64_t pending = c->raft.configuration_uncommitted_index, previous = a->prev_log_index;
   if (!pending || pending > previous || previous > c->trail.last || previous < c->trail.first) return;
@@ -42,7 +43,8 @@ static void deliver_part(struct consensus *c, const struct consensus_message *m,
   struct raft_event e = {.type = RAFT_RECEIVE, .receive = {rm}};
   consensus_step_or_die(c, &e);
   c->stepping = NULL;
-  raft_free(a->entries); // the token went with what was taken, or libraft freed it
+  // take_entries() has freed the token if libraft accepted entries, and libraft has freed it otherwise.
+  raft_free(a->entries);
 }
 
 static void receive_append(struct consensus *c, const struct consensus_message *m, struct raft_message *rm) {
@@ -52,16 +54,17 @@ static void receive_append(struct consensus *c, const struct consensus_message *
   size_t at = 0;
   c->stale = m->term < raft_current_term(&c->raft);
   c->stale_previous = m->index;
-  // Fault 2, entries below the follower's first are taken as new and appended behind its last: libraft is shown nothing
-  // at or below what is applied here. What is applied is committed, so the leader has the same.
+  // Fault 2, libraft treats entries before the follower's first index as new and appends them at the end of the log. It
+  // therefore never sees an entry at or below the applied index. Applied entries are committed, so the leader has the
+  // same ones.
   if (!consensus_installing(c) && !c->stale && a->prev_log_index < c->applied) {
     uint64_t skip = c->applied - a->prev_log_index;
     at = skip < m->n_entries ? (size_t)skip : m->n_entries;
     a->prev_log_index = c->applied;
     a->prev_log_term = trail_term(&c->trail, c->applied);
   }
-  // Fault 7, a change of members that is not first in a message is recorded under the first one's index: cut before
-  // each.
+  // Fault 7, libraft records a membership change under the index of the message's first entry. The message is therefore
+  // split before each such change.
   do {
     size_t n = at < m->n_entries ? 1 : 0;
     while (at + n < m->n_entries && m->entries[at + n]->type != ENTRY_CHANGE) n++;
@@ -97,10 +100,10 @@ static struct raft_server *own_server(struct consensus *c) {
   return NULL;
 }
 
-// A member that is no voter votes, too, when it is asked: who asks has made it one, and counts its vote only then.
-// libraft looks into the member's own list instead, so that a leader that dies before it has told a new voter about
-// itself could leave nobody who can be elected; with one voter that becomes two that would be for ever. Nor does
-// libraft let such a member notice that its leader is silent.
+// Lets a non-voter vote on request. The candidate counts the vote only if its own member list has this member as a
+// voter. libraft consults the voter's own list instead. If a leader died before a new voter learned of its promotion,
+// no member might then be electable, and a set that grows from one voter to two would never recover. libraft also does
+// not let a non-voter notice that its leader is silent, so this function checks that too.
 static void receive_vote_request(struct consensus *c, struct raft_event *e) {
   struct raft_server *self = own_server(c);
   int role = self ? self->role : RAFT_VOTER;
@@ -113,7 +116,8 @@ static void receive_vote_request(struct consensus *c, struct raft_event *e) {
   if (self && role != RAFT_VOTER) self->role = role;
 }
 
-// libraft never takes back what a follower has acknowledged; the leader of the next term asks anew.
+// Ends this leader's term because a follower has lost entries. libraft never lowers a follower's match index, but the
+// leader of the next term determines it again.
 static void end_term(struct consensus *c, const struct consensus_message *m) {
   log_warn("REPL", "A member has lost acknowledged entries; it can catch up after the next election", "member:s",
            m->address);
@@ -141,7 +145,8 @@ bool consensus_implied_heartbeat(const struct consensus *c, uint64_t peer, struc
   return true;
 }
 
-// Version 2: the layout of 0.22. With less, libraft would take a granted pre-vote for a vote.
+// The messages have version 2, which is the layout of libraft 0.22. With a lower version, libraft would count a granted
+// pre-vote as a vote.
 void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
   consensus_set_now(c, now);
   if (filter_has_forgotten(c, m)) return end_term(c, m);

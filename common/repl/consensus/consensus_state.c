@@ -1,4 +1,4 @@
-// What a member knows of the set and its log now; nothing here changes anything.
+// Read-only queries of a member's Raft state and log.
 #include "common/repl/consensus/consensus.h"
 #include "common/repl/consensus/consensus_internal.h"
 

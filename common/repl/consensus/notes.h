@@ -19,7 +19,7 @@ struct noted_members {
 // Ensures that ordinary appends cause no notes.
 struct notes {
   struct {
-    uint64_t id, term;  // the last leader that this member has followed; the id is 0 after it has led itself
+    uint64_t id, term;  // the last leader that this member has followed; the id is 0 after this member was the leader
     uint64_t commit;    // the commit index in that leader's last append
     uint64_t entries;   // the number of entries taken from it
     bool catching_up;   // the note `caught_up` is still due

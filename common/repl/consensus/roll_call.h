@@ -23,7 +23,7 @@ void roll_call_encode(struct buf *out, const struct roll_call_frame *frame);
 // Decodes a frame without its length. Returns false if the size is wrong.
 bool roll_call_decode(const uint8_t *data, size_t len, struct roll_call_frame *out);
 
-// The leader's state. It starts as zero.
+// The leader's state, which is initially zeroed.
 struct roll_call {
   uint64_t term, round; // of the last round; the numbers of rounds ascend across terms
   int64_t begun_ms;     // monotonic

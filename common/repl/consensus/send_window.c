@@ -1,4 +1,4 @@
-// Which entries are on their way to a member.
+// See send_window.h.
 #include "common/repl/consensus/send_window.h"
 
 void send_window_fit(struct send_window *w, struct consensus_message *m, uint64_t first, uint32_t most) {
@@ -15,7 +15,8 @@ void send_window_sent(struct send_window *w, const struct consensus_message *m) 
   if (!m->n_entries || m->term != w->term || m->index != w->sent) return;
   w->sent += m->n_entries;
   w->sent_term = m->entries[m->n_entries - 1]->term;
-  if (w->sent > w->asked) w->asked = w->sent; // it began anew while these were read from the disk
+  // The window may have been reset while these entries were read from the disk.
+  if (w->sent > w->asked) w->asked = w->sent;
 }
 
 void send_window_heard(struct send_window *w, const struct consensus_message *m) {

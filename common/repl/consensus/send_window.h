@@ -1,26 +1,31 @@
-// Which entries are on their way to a member, so that each is sent once.
+// Tracks the entries that are in flight to a member, so that each is sent only once.
 //
-// libraft reckons with datagrams: it asks for the same entries at every heartbeat until the member answers, and goes on
-// behind entries that were never sent because they were too many bytes. A connection loses nothing while it lasts, so
-// an append is made to go on where the last one ended.
+// libraft assumes that messages are datagrams. It requests the same entries at every heartbeat until the member
+// replies, and it skips entries that were not sent because they exceeded the size limit. A connection loses nothing
+// while it is open, so each append is adjusted to continue where the last one ended.
 //
-// Invariant: what goes out is a true piece of this term's leader's log, of entries that libraft has asked to send. So
-// the window is no matter of safety: where it is wrong the member refuses, and it is forgotten.
+// Invariant: every append is a contiguous part of the log of this term's leader, and has only entries that libraft has
+// asked to send. Safety therefore does not depend on the window. If the window is wrong, the member rejects the append,
+// and the window is reset.
 #ifndef SHARDLET_REPL_SEND_WINDOW_H
 #define SHARDLET_REPL_SEND_WINDOW_H
 
 #include "common/repl/consensus/consensus.h"
 
-struct send_window { // all zero: nothing is known to be on its way
+struct send_window { // all zero if no entry is known to be in flight
   uint64_t term;
-  uint64_t from, sent, asked; // entries behind `from`: up to `sent` they went out, up to `asked` they are to
-  uint64_t sent_term;         // of that entry
+  // The window begins after the index `from`. The entries up to `sent` have been sent, and libraft has requested those
+  // up to `asked`.
+  uint64_t from, sent, asked;
+  uint64_t sent_term; // the term of the entry at `sent`
 };
 
-// Makes an append name the entries that are due, `most` at most. Without any it is a heartbeat. first: of the log.
+// Adjusts an append so that it names at most `most` of the entries that are due. If none is due, it becomes a
+// heartbeat. `first` is the first index of the log.
 void send_window_fit(struct send_window *w, struct consensus_message *m, uint64_t first, uint32_t most);
-// The connection has taken an append, with its entries.
+// Records that an append and its entries were passed to the connection.
 void send_window_sent(struct send_window *w, const struct consensus_message *m);
-void send_window_heard(struct send_window *w, const struct consensus_message *m); // any message of the member
+// Resets the window if the member has rejected an append. Call it for every message from the member.
+void send_window_heard(struct send_window *w, const struct consensus_message *m);
 
 #endif

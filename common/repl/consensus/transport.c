@@ -3,8 +3,8 @@
 // replicaSetId} and then carries encoded messages (consensus_message.c), reports (report.h), roll calls
 // (roll_call.h) and the majority commit point. The frame of the point has the byte POINT_KIND and a BSON document.
 //
-// Messages may be lost at any time: raft repeats what matters. So there are no queues but the socket's, and what waits
-// for a connection that is just being opened.
+// Any message may be lost, because Raft repeats those that matter. Messages are therefore queued only in the socket,
+// and while a connection is being opened.
 #include "common/repl/consensus/transport.h"
 
 #include <stdlib.h>
@@ -27,11 +27,12 @@
 
 enum {
   MAX_PEERS = 64,
-  PENDING_BYTES = 1 << 20,  // for a connection that is being opened
-  BACKLOG_BYTES = 32 << 20, // a member that does not read: what is more is dropped
-  HELD_BYTES = 16 << 20,    // while a vote is being written
-  FRAME_BYTES = 1 << 30,    // largest message: MAX_INFLIGHT entries are cut to append_bytes, one entry may be larger
-  BUSY_BYTES = 1 << 20,     // a follower that has this much to write repeats its last acknowledgement
+  PENDING_BYTES = 1 << 20,  // the queue limit while a connection is being opened
+  BACKLOG_BYTES = 32 << 20, // the queue limit for a member that does not read; further messages are dropped
+  HELD_BYTES = 16 << 20,    // the limit on the messages that are held back while a vote is written
+  // The size of the largest message. Appends are split at tunables.append_bytes, but a single entry can be larger.
+  FRAME_BYTES = 1 << 30,
+  BUSY_BYTES = 1 << 20, // a follower that has this much to write repeats its last acknowledgement
   RETRY_MS = 200,
   FORGET_MS = 30000,
   NOTE_BYTES = 16,
@@ -46,7 +47,7 @@ struct peer {
   uint64_t id;
   char *host;
   struct stream *out;
-  bool open, reading;        // reading: a job fetches entries for it from the disk
+  bool open, reading;        // `reading` is set while a job reads entries for this peer from the disk
   struct send_window window; // of `out`
   int64_t retry_at, heard;
   struct consensus_message acknowledged; // the last successful append result that was sent to it; term 0 = none
@@ -79,7 +80,7 @@ struct transport {
   transport_closed *closed;
   struct peer *peers[MAX_PEERS];
   size_t n_peers;
-  size_t holding; // writes of votes under way
+  size_t holding; // the number of writes of a term or vote that are not durable yet
   struct held {
     struct peer *to;
     struct buf bytes;
@@ -206,7 +207,7 @@ static void peer_free(struct peer *p) {
 static void on_close(void *ctx) {
   struct peer *p = ctx;
   if (!p->t) {
-    peer_free(p); // the transport went before
+    peer_free(p); // the transport has already dropped this peer
     return;
   }
   if (!p->open) diagnose_if_due(p);
@@ -239,7 +240,7 @@ static void peer_send(struct peer *p, const struct buf *bytes) {
     stream_send(p->out, bytes->data, bytes->len);
 }
 
-// Sends, or holds back while a vote is not on disk yet.
+// Sends the bytes, or holds them back while a term or vote is not durable yet.
 static void pass(struct peer *p, struct buf *bytes) {
   struct transport *t = p->t;
   if (!t->holding) {
@@ -272,7 +273,8 @@ static void send_encoded(struct peer *p, const struct consensus_message *m) {
   pass(p, &bytes);
 }
 
-// Entries are neither read nor encoded for a member that is away or does not read: a later append brings them.
+// Returns false if the member is disconnected or does not read. Entries are then neither read nor encoded for it, and a
+// later append delivers them.
 static bool takes_entries(const struct peer *p) {
   return p->open && stream_backlog(p->out) < BACKLOG_BYTES;
 }
@@ -455,7 +457,7 @@ static void log_state(struct peer *p) {
 
 void transport_keep(struct transport *t, const struct members *m) {
   int64_t now = loop_now_ms(t->r->loop);
-  // Two secondaries have nothing to say to each other but reports.
+  // Add all members as peers. Two secondaries exchange only reports, so no Raft message would connect them.
   for (size_t i = 0; i < m->n; i++)
     if (m->list[i].id != t->r->id) follow_address(need_peer(t, m->list[i].id, m->list[i].address), m->list[i].address);
   for (size_t i = t->n_peers; i-- > 0 && !t->holding;) {
@@ -465,7 +467,7 @@ void transport_keep(struct transport *t, const struct members *m) {
     t->peers[i] = t->peers[--t->n_peers];
     p->t = NULL;
     if (p->out)
-      stream_close(p->out); // frees it
+      stream_close(p->out); // on_close() frees the peer
     else
       peer_free(p);
   }
@@ -548,7 +550,7 @@ static uint32_t frame_length(const uint8_t *p) {
   return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
 
-// Whether entries that are documents look like some: the store reads them without asking again.
+// Checks the length and the terminator of each entry that is a BSON document, because the store does not check them.
 static bool documents_valid(const struct consensus_message *m) {
   for (uint32_t i = 0; i < m->n_entries; i++) {
     const struct entry *e = m->entries[i];
@@ -558,7 +560,7 @@ static bool documents_valid(const struct consensus_message *m) {
   return true;
 }
 
-// One message. false: not one of ours.
+// Handles one frame. Returns false if it is malformed.
 static bool take_message(struct incoming *in, struct peer *p, const uint8_t *data, size_t len) {
   struct consensus_message m;
   if (len && data[0] == REPORT_KIND) return take_report(p, data, len);
@@ -572,7 +574,7 @@ static bool take_message(struct incoming *in, struct peer *p, const uint8_t *dat
   send_window_heard(&p->window, &m);
   if (m.kind == RAFT_MSG_APPEND || m.kind == RAFT_MSG_SNAPSHOT) r->role.led_ms = loop_now_ms(r->loop);
   if (ok && m.kind == RAFT_MSG_SNAPSHOT && m.index > r->apply.index) {
-    initial_sync_wanted(r, &m); // consensus hears of it when the data is there
+    initial_sync_wanted(r, &m); // Raft receives the snapshot only after the data has been copied
   } else if (ok) {
     initial_sync_heard(r, &m);
     r->transport->receive(r, &m);
@@ -599,7 +601,8 @@ static void on_incoming_data(void *ctx, const uint8_t *data, size_t len) {
   if (in->closed || !in->t) return;
   struct peer *p = need_peer(in->t, in->id, in->host);
   if (!p) return;
-  if (p->is_outdated) { // its request for the stream does not tell its release
+  // The peer's request for the stream does not state its release, so it could not be rejected earlier.
+  if (p->is_outdated) {
     in->closed = true;
     connection_close(in->c);
     return;
@@ -662,7 +665,7 @@ void transport_reset(struct transport *t) {
 
 void transport_free(struct transport *t) {
   if (!t) return;
-  // Closed connections are heard of later, when all this is gone.
+  // The close callbacks run later, when the transport has been freed, so each connection is detached from it.
   for (struct incoming *in = t->incoming; in; in = in->next) {
     in->t = NULL;
     connection_close(in->c);

@@ -1,7 +1,7 @@
-// Keeping the log short: snapshots when enough was written, and what is read from the log by others.
+// Compacts the log by taking a snapshot when enough has been written. Also has the functions for readers of the log.
 //
-// A snapshot is the store's: everything up to an index is in its files and on disk. Only then entries are removed, but
-// for a tail that members which are a little behind, change capture and local.oplog.rs still read.
+// A snapshot means that the store's files durably contain all entries up to an index. Only then are entries removed. A
+// tail of the log is kept for members that are slightly behind, for change capture and for local.oplog.rs.
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
@@ -16,8 +16,8 @@ enum {
   CHECK_MS = 200,
   READ_ENTRIES = 256,
   READ_BYTES = 1 << 20,
-  LOOK_BACK = 64, // entries of other types between documents
-  UNWRITTEN = 64, // entries that a member may have applied before they are on its disk
+  LOOK_BACK = 64, // how many entries are searched backwards for a document
+  UNWRITTEN = 64, // the assumed number of entries that a member has applied but does not have on disk yet
   ANSWERS_MS = 60000,
   PATCH_FACTOR = 32, // patching this many bytes of documents takes at most as long as replaying one byte of the log
   BULK_FACTOR = 6,   // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
@@ -26,8 +26,9 @@ enum {
   GROUP_KEPT_MS = 3600 * 1000,
 };
 
-// A snapshot is taken after so much (repl_options.log_bytes): what is not in one is applied again after a crash, 32 MiB
-// in about a second. As much is kept behind it, and read back at every start, at 3 us an entry; by a member alone less.
+// Returns how much of the log is kept before a snapshot. A snapshot is taken after repl_options.log_bytes, which limits
+// the replay after a crash: 32 MiB take about a second. The same amount is kept before the snapshot, and every start
+// reads it at 3 us for each entry. The only voter of a set keeps less.
 static uint64_t tail_bytes(const struct repl *r) {
   return r->consensus && consensus_alone(r->consensus) ? r->retention.log_bytes / 4 : r->retention.log_bytes;
 }
@@ -50,14 +51,14 @@ void pacing_note_group(struct repl *r, uint64_t bytes) {
   r->retention.group_ms = loop_now_ms(r->loop);
 }
 
-// Four times as much is kept at most for members that are behind, or what replSetResizeOplog says. For one that copies
-// all data as much as the disk has room for: it has to come to its end however long it takes. A member that falls back
-// further begins an initial sync (anew).
+// Returns the most that is kept for lagging members, which is four times log_bytes unless replSetResizeOplog has set
+// it. A member that falls further behind needs a new initial sync. A member that is in its initial sync is limited only
+// by the free disk space, because the sync must be able to finish however long it takes.
 static uint64_t behind_bytes(const struct repl *r) {
   return (r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.log_bytes * 4) + group_allowance(r);
 }
 
-// ... and for readers of local.oplog.rs and change streams, that may go on where they were. Not on a disk that is
+// Returns how much is kept so that readers of local.oplog.rs and change streams can resume. It is less if the disk is
 // nearly full.
 static uint64_t readers_bytes(const struct repl *r) {
   uint64_t bytes = r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.readers_bytes,
@@ -112,8 +113,9 @@ void pacing_note_position(struct repl *r, const struct log_position *p) {
 
 // --- snapshots ---
 
-// The last entry that another member is known to have on disk; 0 = unknown. Who does not lead keeps its log for the
-// others, too: it may lead next. It hears what they have applied only, which may be a little more.
+// Returns the last index that another member is known to have on disk, or 0 if that is unknown. A follower also keeps
+// its log for the other members, because it may be the next leader. It knows only their applied index, which may be
+// slightly higher than the index on their disk.
 static uint64_t progress_of(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
   uint64_t match = r->role.leading ? consensus_match(r->consensus, id) : 0;
@@ -121,32 +123,34 @@ static uint64_t progress_of(const struct repl *r, uint64_t id) {
   return told->applied > UNWRITTEN ? told->applied - UNWRITTEN : told->applied;
 }
 
-// It copies all data, or gets what was written meanwhile: that has to come to its end, whoever leads.
+// Returns true if the member is copying the data or applying the entries that were written meanwhile. The log is kept
+// for it, so that it can finish even if the leader changes.
 static bool is_copying(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
   return told && (told->state == MEMBER_STARTUP2 || told->state == MEMBER_RECOVERING) &&
          loop_now_ms(r->loop) - transport_heard(r->transport, id) < ANSWERS_MS;
 }
 
-// The index behind which the log is kept for whoever has it up to `last`, if that takes no more than `most` bytes.
-// Entry `last` itself stays: what follows it can only be sent with its term.
+// Returns the index after which the log is kept for a member that has the entries up to `last`, within a limit of
+// `most` bytes. The entry `last` is kept too, because the append of the next entry must name its term.
 static uint64_t kept_for(const struct repl *r, uint64_t last, uint64_t most) {
   uint64_t furthest = raft_log_tail(r->log, most);
   return last > furthest ? last - 1 : furthest;
 }
 
-// The index behind which the log is kept.
+// Returns the index after which the log must be kept.
 static uint64_t kept_from(struct repl *r) {
   uint64_t from = raft_log_tail(r->log, tail_bytes(r));
-  uint64_t room = store_free_bytes(r->store) / 4; // a disk that is nearly full is not filled with what others lack
+  uint64_t room = store_free_bytes(r->store) / 4; // Entries for other members must not fill a disk that is nearly full.
   uint64_t first = raft_log_first(r->log), copies = copy_source_needs(r, from);
   if (copies < from) from = kept_for(r, copies, room);
   const struct members *m = consensus_members(r->consensus);
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id, last = progress_of(r, id);
-    // Only the leader knows where a copy that is under way will go on: the others cut nothing meanwhile.
+    // Only the leader knows at which index a running initial sync will continue, so the other members cut nothing
+    // meanwhile.
     bool copying = is_copying(r, id) && (!r->role.leading || (last && last >= first));
-    if (id == r->id || (!copying && last && last < first)) continue; // too far behind already
+    if (id == r->id || (!copying && last && last < first)) continue; // The log no longer reaches back to this member.
     uint64_t most = copying ? room : behind_bytes(r);
     uint64_t kept = kept_for(r, last, most < room ? most : room);
     if (kept < from) from = kept;
@@ -197,7 +201,7 @@ static void pacing_fiber(struct operation *op, void *arg) {
     if (is_snapshot_due(r) && pacing_snapshot(op, r)) snapshot_ms = loop_now_ms(r->loop);
     trim_log(r, snapshot_ms);
   }
-  if (!r->shutdown.stopping) pacing_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) pacing_start(r); // Restart the fiber if its operation was killed.
 }
 
 void pacing_start(struct repl *r) {
@@ -226,7 +230,7 @@ bool repl_resize_log(struct operation *op, struct repl *r, uint64_t bytes, struc
   return op_check(op, err);
 }
 
-// Calls fn for one entry. false: fn wants no more.
+// Calls fn for the entry if it is a document. Returns false if fn wants no more entries.
 static bool give(const struct entry *e, uint64_t index,
                  bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx) {
   if (e->type != ENTRY_COMMAND) return true;
@@ -280,7 +284,7 @@ bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t 
       high = middle;
   }
   *index = low;
-  // What was cut is older than the first entry that is left.
+  // All removed entries are older than the first remaining one, so none is missed if that one is not later than `ts`.
   if (low > first || first <= 1 || ts > r->apply.last.ts ||
       (time_from(op, r, first, r->apply.index + 1, &at, &begins, &ends) && begins <= ts))
     return op_check(op, err);

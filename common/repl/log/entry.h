@@ -1,6 +1,7 @@
 // An entry of the replicated log in memory: immutable once it is in a log, shared by reference count.
 //
-// Counts are changed by the loop's thread only; whoever hands an entry to the thread pool holds a reference for it.
+// Only the loop's thread changes reference counts. Code that passes an entry to the thread pool holds a reference for
+// it.
 #ifndef SHARDLET_REPL_ENTRY_H
 #define SHARDLET_REPL_ENTRY_H
 
@@ -14,8 +15,9 @@ enum entry_type {    // libraft's numbers; kept in raft.sqlite
   ENTRY_CHANGE = 3,  // the members of the set, in libraft's encoding
 };
 
-// An entry is sent in one message, and one that cannot be sent would hold up the others for ever: so what is larger is
-// refused before it is in the log. Receivers take more (transport.c), for logs that are older than this limit.
+// An entry is sent in one message, and an entry that cannot be sent would block all later ones forever. A larger entry
+// is therefore rejected before it enters the log. Receivers accept larger ones (transport.c), because a log can be
+// older than this limit.
 enum { ENTRY_MOST_BYTES = 64 << 20 };
 
 struct entry {
@@ -29,8 +31,8 @@ struct entry {
 // Copies the data. If `data` is NULL, the caller fills the entry.
 struct entry *entry_new(enum entry_type type, uint64_t term, const void *data, size_t len);
 struct entry *entry_ref(struct entry *e);
-void entry_unref(struct entry *e);                   // NULL allowed
-void entry_doc(const struct entry *e, bson_t *view); // of an ENTRY_COMMAND
+void entry_unref(struct entry *e);                   // Accepts NULL.
+void entry_doc(const struct entry *e, bson_t *view); // Sets *view to the document of an ENTRY_COMMAND.
 bool entry_has_effect(const struct entry *e);        // Returns true for a command that has a change other than a no-op.
 
 #endif

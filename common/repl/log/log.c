@@ -1,4 +1,4 @@
-// The loop's side of the replicated log: the queue to the disk, the entries in memory, their sizes.
+// The part of the Raft log that runs in the event loop: the write queue, the entries in memory and their sizes.
 #include "common/repl/log/log.h"
 
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 enum {
   BATCH_OPS = 1024,
   UNSYNCED_BYTES = 32 << 10, // up to this size, a write without a sync costs less than passing it to a thread
-  SIZE_STEP = 64,            // entries a size mark, at most
+  SIZE_STEP = 64,            // the maximum number of entries between two size marks
   SIZE_STEP_BYTES = 1 << 20,
 };
 
@@ -30,8 +30,8 @@ struct raft_log {
   struct raft_log_events events;
 
   uint64_t first, last;
-  // invariant: up to here the disk has the log's entries. Behind it it may still have some that were replaced, so those
-  // of the log stay in memory, and none is read from the disk.
+  // Invariant: the disk has the log's entries up to this index. After it, the disk may still have replaced entries, so
+  // later entries stay in memory and are never read from the disk.
   uint64_t durable;
   struct entry **ring; // entries base..last, at index modulo cap (a power of two)
   size_t cap;
@@ -48,14 +48,15 @@ struct raft_log {
   enum job_kind kind, last_kind;
   struct log_op **batch; // of the running job
   size_t n_batch;
-  uint64_t cut_below;    // 0 = nothing to remove; never above what the mark on the disk makes superfluous
-  uint64_t cutting;      // what it was when the running job began
-  uint64_t keep;         // bytes, for readers
-  uint64_t oldest, left; // the first entry on the disk; what the running job finds it to be
+  // Entries below this index may be removed; 0 = none. It never exceeds what the durable snapshot mark permits.
+  uint64_t cut_below;
+  uint64_t cutting;      // the value of cut_below when the running job began
+  uint64_t keep;         // see raft_log_keep()
+  uint64_t oldest, left; // the first index on the disk, and its new value from the running job
   bool cut_more;
   uint64_t spare; // log_file_spare_bytes() when it was last measured, or UINT64_MAX if a snapshot has emptied the file
   uint64_t slack; // see raft_log_trim(); the running job may read it
-  bool trims;     // a trim is due or under way
+  bool trims;     // a trim is due or running
   struct {        // the results of the running job
     uint64_t spare;
     bool trim_more;
@@ -117,7 +118,7 @@ static void ring_reserve(struct raft_log *log, size_t n) {
   log->cap = cap;
 }
 
-// Forgets `from` and what follows. After a restart that may be more than is in memory.
+// Removes the entries from `from` on. After a restart, some of them may not be in memory.
 static void ring_truncate(struct raft_log *log, uint64_t from) {
   for (; log->last >= from && log->last >= log->base; log->last--) {
     struct entry *e = log->ring[slot(log, log->last)];
@@ -194,7 +195,8 @@ static size_t op_bytes(const struct log_op *o) {
   return bytes;
 }
 
-// A batch ends with a snapshot that is installed: what comes after it belongs to another log.
+// Moves the next changes from the queue into the batch. The installation of a snapshot ends a batch, because later
+// changes belong to a new log.
 static void take_batch(struct raft_log *log) {
   size_t n = 0, bytes = 0;
   bool last = false;
@@ -227,8 +229,8 @@ static void run_in_loop(void *work) {
   job_done(work, 0);
 }
 
-// Starts the next job, if none runs. After a write comes what keeps the files small, so that a steady stream of writes
-// cannot keep it waiting.
+// Starts the next job if none is running. After a write, the jobs that keep the files small come first, so that a
+// steady stream of writes cannot starve them.
 static void kick(struct raft_log *log) {
   if (log->busy) return;
   bool wrote = log->last_kind == JOB_WRITE;
@@ -254,10 +256,10 @@ static void kick(struct raft_log *log) {
   if (is_quick_write(log))
     loop_defer(log->loop, run_in_loop, &log->work);
   else
-    (void)uv_queue_work(loop_uv(log->loop), &log->work, run_job, job_done); // fails only without a job
+    (void)uv_queue_work(loop_uv(log->loop), &log->work, run_job, job_done); // fails only for a NULL function
 }
 
-// What these will replace on the disk is not the log's any more.
+// Lowers the durable index below the entries on the disk that these unwritten changes will replace.
 static void note_replacements(struct raft_log *log, struct log_op *const *unwritten, size_t n) {
   for (size_t i = 0; i < n; i++) {
     const struct log_op *o = unwritten[i];
@@ -304,7 +306,8 @@ static void job_done(uv_work_t *work, int status) {
     log->trims = log->job.trim_more;
     log->slack = 0; // a trim that has begun returns everything
   }
-  if (log->n_queue) kick(log); // the disk goes on while the batch's results are worked on
+  // Start the next write first, so that the disk is busy while this batch's results are handled.
+  if (log->n_queue) kick(log);
   if (batch) finish_batch(log, batch, n);
   kick(log);
 }
@@ -377,8 +380,9 @@ void raft_log_mark(struct raft_log *log, const struct snapshot_mark *mark, uint6
     log->first = first;
     marks_cut(log, first);
   }
-  // A log that begins after its mark has lost entries, for whoever reads it at the next start. So they are removed only
-  // once the mark is on the disk (finish_batch), and an installed snapshot takes the log and its mark in one write.
+  // If the stored log began after its snapshot mark, the next start would find that entries are missing. Entries are
+  // therefore removed only when the mark is durable (finish_batch()), and the installation of a snapshot replaces the
+  // log and its mark in one write.
   put(log, &(struct log_op){.kind = LOG_PUT_MARK, .first = first, .mark = mark_ref(mark)});
 }
 
@@ -409,7 +413,7 @@ void raft_log_sync(struct operation *op, struct raft_log *log) {
   while (!s.done) fiber_park(op->loop);
 }
 
-// --- life ---
+// --- opening, closing and reading ---
 
 struct raft_log *raft_log_new(struct loop *l, struct log_file *f, const struct log_found *found,
                               const struct raft_log_events *events) {
@@ -431,7 +435,8 @@ static void close_file(void *arg) {
 
 void raft_log_close(struct operation *op, struct raft_log *log) {
   log->closer = op->fiber;
-  while (log->busy || log->n_queue) fiber_park(op->loop); // also when it is killed: what was put gets to the disk
+  // Wait even if the operation is killed, so that all queued changes reach the disk.
+  while (log->busy || log->n_queue) fiber_park(op->loop);
   op_run_in_pool(op, close_file, log->file);
   while (log->base <= log->last) ring_drop_first(log);
   free(log->ring);

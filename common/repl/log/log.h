@@ -1,10 +1,10 @@
-// The replicated log of a member: recent entries in memory, all of it in raft.sqlite (log_file.h), written in the
-// thread pool.
+// The Raft log of a member. Recent entries are in memory, and all entries are in raft.sqlite (log_file.h), which the
+// thread pool writes.
 //
-// What is put is written in order. One job runs at a time; all that is put meanwhile goes into the next one's
-// transaction, so a commit (one fdatasync) is shared by everybody who waits. The job starts inside the call that puts
-// something, when none runs: not in the loop's next turn. Without syncFiles, the loop writes a small batch itself, after
-// its ready fibers.
+// Changes are written in order, by one job at a time. All changes that are queued meanwhile go into the next job's
+// transaction, so they share one commit and one fdatasync. If no job is running, the call that queues a change starts
+// one at once, without waiting for the loop's next iteration. Without syncFiles, the loop writes a small batch itself,
+// after its ready fibers have run.
 #ifndef SHARDLET_REPL_LOG_H
 #define SHARDLET_REPL_LOG_H
 
@@ -19,57 +19,62 @@ struct raft_log_events { // called in the loop's thread, outside of fibers, afte
   void (*durable)(void *ctx, size_t votes, size_t appends, bool installed);
 };
 
-// Takes the file over. found: as loaded from it.
+// Creates the log and takes ownership of the file. `found` is the result of log_file_load().
 struct raft_log *raft_log_new(struct loop *l, struct log_file *f, const struct log_found *found,
                               const struct raft_log_events *events);
-// Waits until all is written and closes the file; events no longer come.
+// Waits until all queued changes are written, and closes the file. No event is reported afterwards.
 void raft_log_close(struct operation *op, struct raft_log *log);
 
 void raft_log_vote(struct raft_log *log, uint64_t term, uint64_t voted_for);
 void raft_log_append(struct raft_log *log, uint64_t first, struct entry *const *entries,
-                     size_t n); // as struct consensus_output
+                     size_t n); // see struct consensus_output
 // Works like raft_log_append(), and passes the replaced entries to `t` unless that is NULL.
 void raft_log_replace(struct raft_log *log, uint64_t first, struct entry *const *entries, size_t n,
                       struct log_truncation *t);
 // Replaces the whole log. The note (NULL = none) changes in the same write. A mark of all zeros gives the log of a new member.
 void raft_log_install(struct raft_log *log, const struct snapshot_mark *mark, const char *note, const bson_t *doc);
-// Remembers a snapshot; the log begins with `first` from now on. Entries before it are removed in the background, but
-// for what raft_log_keep() leaves to readers.
+// Records a snapshot, and makes the log begin with `first`. Earlier entries are removed in the background, except for
+// those that raft_log_keep() retains for readers.
 void raft_log_mark(struct raft_log *log, const struct snapshot_mark *mark, uint64_t first);
-// How many bytes the file may have in use before old entries are removed; 0 = all of them are, at once.
+// Sets how many bytes the file may use before old entries are removed. With 0, they are all removed at once.
 void raft_log_keep(struct raft_log *log, uint64_t bytes);
 // Returns the file's unused space to the file system in the background, if it exceeds `slack` bytes. Call it periodically.
 void raft_log_trim(struct raft_log *log, uint64_t slack);
 // Returns the few megabytes of the WAL to the file system in the background. Writes are slower until it has grown again.
 void raft_log_empty_wal(struct raft_log *log);
-// A small document about this member, replaced. doc is copied. done may be NULL.
+// Stores a copy of `doc` as the note `name`, which is a small document about this member. `done` may be NULL.
 void raft_log_note(struct raft_log *log, const char *name, const bson_t *doc, void (*done)(void *ctx), void *ctx);
 
-// Waits until everything put so far is durable; also when the operation is killed.
+// Waits until all changes queued so far are durable, even if the operation is killed.
 void raft_log_sync(struct operation *op, struct raft_log *log);
-// Nothing is written while it is corked; what was put meanwhile is then one batch: all of it is durable, or none.
+// While the log is corked, no change is written. The queued changes then form one batch, so either all or none of them
+// become durable.
 void raft_log_cork(struct raft_log *log, bool corked);
 
 // --- reading ---
 uint64_t raft_log_first(const struct raft_log *log);
-uint64_t raft_log_oldest(const struct raft_log *log); // that can be read: at most the first
+// Returns the oldest index that can still be read, which is at most raft_log_first().
+uint64_t raft_log_oldest(const struct raft_log *log);
 uint64_t raft_log_last(const struct raft_log *log);
-uint64_t raft_log_durable(const struct raft_log *log); // the last index up to which the disk has what the log has
-struct entry *raft_log_get(const struct raft_log *log, uint64_t index); // borrowed; NULL = not in memory (any more)
-// In the pool: reads what is not in memory. As log_file_read(), but never beyond raft_log_durable(). Entries that are
-// not committed may be replaced while they are read.
+// Returns the last index up to which the disk has the log's current entries.
+uint64_t raft_log_durable(const struct raft_log *log);
+// Returns the entry without a new reference, or NULL if it is not in memory.
+struct entry *raft_log_get(const struct raft_log *log, uint64_t index);
+// Reads entries from the disk in the thread pool. Works like log_file_read(), but never reads beyond
+// raft_log_durable(). Uncommitted entries may be replaced during the read.
 size_t raft_log_read(struct operation *op, struct raft_log *log, uint64_t from, size_t max, size_t max_bytes,
                      struct entry **out);
-// Entries up to `applied` are kept in memory only as a cache from now on.
+// Allows the entries up to `applied` to be evicted from memory.
 void raft_log_release(struct raft_log *log, uint64_t applied);
 // Frees the oldest durable entries, even if they are not applied, until the entries in memory are within a fixed limit.
 void raft_log_limit_backlog(struct raft_log *log);
 
-// --- sizes, for pacing; exact to within 64 entries or 1 MiB and an entry, whichever is less ---
-uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index); // of data in the entries after it
+// --- Sizes, for compaction. The error is at most 64 entries, or 1 MiB plus one entry, whichever is less. ---
+// Returns the size of the data in the entries after `index`.
+uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index);
 uint64_t raft_log_tail(const struct raft_log *log,
-                       uint64_t bytes); // the smallest index whose followers have at most so many bytes
-// Meanwhile the file itself is not written, and its WAL grows.
+                       uint64_t bytes); // Returns the smallest index that at most `bytes` follow.
+// Suspends or resumes checkpoints. While they are suspended, the database file is not written, and its WAL grows.
 void raft_log_defer_checkpoints(struct raft_log *log, bool defer);
 
 #endif

@@ -21,11 +21,11 @@
 
 enum {
   FORMAT = 1,
-  WAL_BYTES = 4 << 20, // filled once, so that commits overwrite
-  // A slice of what is removed, one after each batch that is written: more than the batches of steady writes bring, or
-  // the file would grow without end; and not so much that the next commit waits longer than for a large batch.
+  WAL_BYTES = 4 << 20, // the WAL is filled to this size once, so that commits overwrite it instead of extending it
+  // The most that one cut removes. A cut follows each written batch, so it must remove more than a batch of a steady
+  // load adds, or the file would grow without limit. It must not delay the next commit longer than a large batch would.
   CUT_BYTES = 12 << 20,
-  BUSY_MS = 10000, // somebody looks at the file with a tool
+  BUSY_MS = 10000, // the wait for a lock, which an external tool may hold
   PAGE_BYTES = 4096,
   TYPE_BITS = 8, // of the column `type`; the higher bits are the original length of a compressed entry
 };
@@ -131,9 +131,9 @@ static bool set_up(struct log_file *f) {
       "INSERT OR IGNORE INTO state VALUES (1, 0, 0, 0, 0, NULL, 0)");
 }
 
-// A file that is extended has to have its new size synced as well, which doubles the time of a commit. Zeros are no
-// frames: SQLite reads no further than to them. The commit that follows syncs them.
-// *failure: that of writing them, of which the connection knows nothing.
+// Fills the WAL with zeros. A commit that extends the file must also sync its new size, which doubles the time of the
+// commit. Zeros are not valid frames, so SQLite stops reading at them. The commit that follows syncs them. *failure
+// receives the result of these writes, because the connection does not record it.
 static bool fill_wal(struct log_file *f, int *failure) {
   static const char zeros[PAGE_BYTES];
   sqlite3_file *wal = NULL;
@@ -154,7 +154,7 @@ static bool prepare(struct log_file *f) {
                             -1, SQLITE_PREPARE_PERSISTENT, &f->select, NULL) == SQLITE_OK;
 }
 
-// failure: SQLITE_OK = the connection tells it.
+// Sets the error for a log that cannot be opened. If `failure` is SQLITE_OK, the reason comes from the connection.
 static bool refuse(struct log_file *f, int failure, int32_t code, const char *what, struct error *err) {
   const char *reason = failure ? sqlite3_errstr(failure) : f->write ? sqlite3_errmsg(f->write) : "out of memory";
   int system = f->write ? sqlite3_system_errno(f->write) : 0;
@@ -426,9 +426,9 @@ static void write_op(struct log_file *f, const struct log_op *o) {
   }
 }
 
-// A statement that stays active keeps the connection's place in the WAL from one transaction to the next: finding it
-// anew and giving it back are four system calls of a commit. It is always the newest place, for nobody else writes.
-// Checkpoints need it to be free.
+// Keeps a statement active, so that the connection keeps its read mark in the WAL from one transaction to the next.
+// Taking and releasing the mark would cost four system calls in each commit. The mark is always at the end of the WAL,
+// because no other connection writes. It must be released before a checkpoint.
 static void hold_place(struct log_file *f) {
   if (!f->holds && sqlite3_step(f->statements[HOLD]) != SQLITE_ROW) fail(f, f->write, statement_text[HOLD]);
   f->holds = true;
@@ -439,7 +439,8 @@ static void free_place(struct log_file *f) {
   f->holds = false;
 }
 
-// A reader can hold the write lock for a moment, and SQLite does not wait for it while this connection holds its place.
+// A reader can hold the write lock for a moment, and SQLite does not wait for it while this connection holds its read
+// mark.
 static void begin(struct log_file *f) {
   int rc = sqlite3_step(f->statements[BEGIN]);
   if (rc != SQLITE_DONE && (!f->holds || (rc & 0xff) != SQLITE_BUSY)) fail(f, f->write, statement_text[BEGIN]);
@@ -486,8 +487,9 @@ bool log_file_checkpoint_due(const struct log_file *f) {
 
 // Returns true if the database file has everything that is in the WAL.
 static bool checkpoint(struct log_file *f, int mode) {
-  // Without our own reader in the way all of it is copied, and the WAL begins anew, also while a member that is behind
-  // is read for without a pause. A reader outside may keep a part back (that is no error); the next one gets it.
+  // Exclude this process's own reader, so that the whole WAL is copied and restarts even while entries are continuously
+  // read for a lagging member. An external reader may hold back a part. That is not an error, and the next checkpoint
+  // copies it.
   free_place(f);
   uv_mutex_lock(&f->read_lock);
   int frames, copied, rc = sqlite3_wal_checkpoint_v2(f->write, NULL, mode, &frames, &copied);
@@ -533,7 +535,7 @@ size_t log_file_read(struct log_file *f, uint64_t from, size_t max, size_t max_b
   size_t n = 0, bytes = 0;
   int rc = SQLITE_DONE;
   while (n < max && (!n || bytes < max_bytes) && (rc = sqlite3_step(f->select)) == SQLITE_ROW) {
-    if ((uint64_t)sqlite3_column_int64(f->select, 0) != from + n) break; // cut meanwhile
+    if ((uint64_t)sqlite3_column_int64(f->select, 0) != from + n) break; // The entry has been removed meanwhile.
     out[n] = row_entry(f, f->select);
     bytes += out[n++]->len;
   }
