@@ -1,8 +1,8 @@
-// Driving a member: consensus' wishes go to the log and the transport, what is durable goes back to it, what is
-// committed is applied.
+// Drives a member's Raft state machine. It passes the state machine's requests to the log and the transport, reports
+// back which writes are durable, and applies the committed entries.
 //
-// Applying happens right here, in the callback that learned of the commit, as long as the entries are in memory and it
-// takes no longer than a slice; a fiber goes on with the rest (replay after a start, a member that catches up).
+// Entries are applied directly in the callback that learns of their commit, as long as they are in memory and one time
+// slice is enough. A fiber applies the rest, for example during the replay after a start or while a member catches up.
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/tunables.h"
@@ -35,7 +35,7 @@ uint64_t drive_now(void) {
   return (uint64_t)clock_mono_ms();
 }
 
-// --- updates out ---
+// --- the output of the state machine ---
 
 static void on_vote(void *ctx, uint64_t term, uint64_t voted_for) {
   struct repl *r = ctx;
@@ -48,12 +48,13 @@ static void on_append(void *ctx, uint64_t first, struct entry *const *entries, s
   raft_log_replace(r->log, first, entries, n, first <= raft_log_last(r->log) ? overlay_truncating(r, first) : NULL);
   while (n && entries[n - 1]->type != ENTRY_COMMAND) n--;
   if (!n) return;
-  bson_t doc; // whoever leads next gives out later times than any entry in its log
+  // Advance the clock, so that this member assigns later times than any entry in its log if it becomes the leader.
+  bson_t doc;
   entry_doc(entries[n - 1], &doc);
   uint64_t ts = entry_ts(&doc);
   cluster_clock_advance(r->clock, ts);
   repl_history_appended(r, first + n - 1, entries[n - 1]->term, ts);
-  if (!r->role.leading) event_signal(&r->progressed); // repl_await_news()
+  if (!r->role.leading) event_signal(&r->progressed); // wakes repl_await_news()
 }
 
 static void on_install(void *ctx, const struct snapshot_mark *mark, struct entry *snapshot) {
@@ -83,7 +84,7 @@ static bool store_holds(struct store *s) {
   return store_why_wait(s, WORK_APPLYING, 0) != WAIT_NONE;
 }
 
-// Only the applier's fiber takes such an entry.
+// Returns true if applying the entry may take long. Only the applier fiber applies such an entry.
 static bool is_long(const struct repl *r, const struct entry *e) {
   bson_t doc;
   if (e->type != ENTRY_COMMAND) return false;
@@ -91,8 +92,8 @@ static bool is_long(const struct repl *r, const struct entry *e) {
   return e->len > (size_t)tunables.long_entry_bytes || group_is_part(e, NULL) || store_may_take_long(r->store, &doc);
 }
 
-// The others of the set are heard and answered while a large transaction is applied: it can take as long as an
-// election. invariant: only probes run, which see no part of it, and roles stay as they are.
+// Exchanges messages with the other members while a large transaction is applied, which can take as long as an election
+// timeout. Only probes run meanwhile, and they see no part of the entry. The member's role does not change.
 static void breathe(void *ctx) {
   struct repl *r = ctx;
   r->apply.mid_entry = true;
@@ -114,7 +115,8 @@ static void apply_document(struct repl *r, uint64_t index, const struct entry *e
   if (r->hooks.applied) r->hooks.applied(r->hooks.ctx, index, &doc);
 }
 
-// In a pause (pause.h) time goes on, for those who read at one. e NULL: it is not in memory.
+// Returns true if a pause (pause.h) or a full disk holds the entry back. Entries without an effect are still applied,
+// so that the time advances for readers that wait for it. `e` is NULL if the entry is not in memory.
 static bool is_held(const struct repl *r, const struct entry *e) {
   return repl_holds_changes(r) && (!e || entry_has_effect(e));
 }
@@ -136,7 +138,8 @@ static void apply_next(struct repl *r, struct entry *e) {
   consensus_applied(r->consensus, drive_now(), index, e);
 }
 
-// Tells everybody about what was applied since the last time. Locks are freed before anyone runs.
+// Reports the entries that were applied since the last call to all that wait for them. Their locks are released before
+// any fiber runs.
 static void announce(struct repl *r) {
   ATOMIC_SECTION();
   proposals_applied(&r->proposals, r->apply.index, r->apply.term);
@@ -253,7 +256,8 @@ static void apply_from_disk(struct operation *op, struct repl *r, struct entry *
   }
 }
 
-// Applies what could not be done at once. Reads from the log what is not in memory any more.
+// Applies the entries that apply_committed() could not apply at once. It reads them from the disk if they are no longer
+// in memory.
 static void applier(struct operation *op, void *arg) {
   struct repl *r = arg;
   struct entry **entries = arena_alloc(op->arena, READ_ENTRIES * sizeof(struct entry *));
@@ -291,7 +295,7 @@ static void applier(struct operation *op, void *arg) {
 
 static void apply_committed(struct repl *r) {
   if (r->apply.mid_entry) return;
-  if (repl_holds_changes(r)) { // the applier may sleep
+  if (repl_holds_changes(r)) { // The applier may be waiting, so wake the callers that wait for a barrier.
     raft_log_release(r->log, repl_confirmed(r));
     event_signal(&r->progressed);
   }
@@ -308,15 +312,16 @@ static void apply_committed(struct repl *r) {
   announce(r);
 }
 
-// --- events in ---
+// --- the input of the state machine ---
 
-// A leader has something to do at least once a heartbeat. Half of raft's timeout without is suspicious.
+// Detects that the process has stalled. A leader handles an event at least once in each heartbeat interval, so a gap of
+// half of Raft's election timeout means that it may have been replaced.
 static void notice_gap(struct repl *r) {
   uint64_t now = drive_now(), gap = r->role.ticked ? now - r->role.ticked : 0;
   r->role.ticked = now;
   repl_history_running(r, now);
-  // A primary without a majority cannot dispel the doubt. If it has to serve pending writes, it therefore doubts only after
-  // a pause that is long in comparison with a failover.
+  // A primary without a majority cannot confirm its leadership. If it has to serve pending writes, it therefore
+  // requires a confirmation only after a stall that is long in comparison with a failover.
   uint64_t timeout_ms = r->publisher ? r->election.silence_ms : r->election.timeout_ms;
   if (gap > timeout_ms / 4) roles_stood_still(r, gap);
 }
@@ -367,12 +372,13 @@ void drive_settle(struct repl *r) {
 void repl_breathe(void *repl) {
   struct repl *r = repl;
   breathe(r);
-  if (r->apply.unsettled) (void)uv_timer_start(&r->timer, on_timer, 1, 0); // which settles after the caller's step
+  // The timer calls drive_settle() after the caller's step has ended.
+  if (r->apply.unsettled) (void)uv_timer_start(&r->timer, on_timer, 1, 0);
 }
 
 void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
   struct repl *r = ctx;
-  if (!r->consensus) return; // a set that is just being made
+  if (!r->consensus) return; // The set is still being initiated.
   notice_gap(r);
   repl_history_stored(r);
   if (votes) transport_release(r->transport, votes);

@@ -1,7 +1,8 @@
-// Standing for election: priority, replSetFreeze, replSetStepDown, and handing over to a member with a higher priority or with free space.
+// Decides whether this member stands for election, from its priority, replSetFreeze and replSetStepDown. A primary also
+// transfers its leadership to a member with a higher priority or with free disk space.
 //
-// A member that may not stand is a full voter all the same; raft keeps its requests for votes back, but for the
-// caretaker's exception (consensus_filter.c). A primary that may not stay one hands over first.
+// A member that may not stand still votes. The Raft wrapper withholds its vote requests, unless it has to act as a
+// caretaker (consensus_filter.c). A primary that may not remain primary first transfers its leadership.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -24,7 +25,7 @@ enum {
   TAKEOVER_CHECKS = 5,       // a better primary must be available in this many consecutive checks
   PREFERENCE_MS = 200,       // a handover waits this long for a member of higher priority than one that has caught up
   HOLD_AFTER_MS = 1000,      // new writes wait if no successor has caught up after this time
-  LAST_TRANSFER_MS = 1000,   // by which a running transfer can extend a step-down
+  LAST_TRANSFER_MS = 1000,   // the time by which a running transfer can extend a step-down
   RETIRE_CATCH_UP_MS = 3000, // the wait for a successor's backlog at shutdown
   RETIRE_MS = 1500,          // for a transfer at shutdown, besides the time that a failed transfer takes
   RETIRE_LIMIT_MS = 6500,    // Docker kills a container ten seconds after SIGTERM
@@ -36,7 +37,7 @@ int64_t failover_duration_ms(const struct repl *r) {
   return BSON_MAX(config_shown_election_timeout(r->config), (int64_t)r->election.timeout_ms);
 }
 
-// Negative: the configuration has no such member.
+// Returns the member's priority, or -1 if the configuration has no such member.
 static double priority_of(const struct repl *r, const char *host) {
   struct config_member m;
   return config_find_member(r->config, host, &m) ? m.priority : -1;
@@ -195,8 +196,8 @@ void standing_hand_over(struct repl *r) {
   transfer_to(r, choose_successor(r), transfer_reason(r));
 }
 
-// Who founds a set is expected to be its first primary, as in MongoDB. So it stands as soon as the others can vote,
-// while they give it the configured time.
+// As in MongoDB, the member that initiates a set is expected to be its first primary. That member therefore has a short
+// election timeout, and it stands as soon as the others can vote. This function restores the configured timeout.
 void standing_founded(struct repl *r) {
   if (!r->election.founder) return;
   r->election.founder = false;
@@ -255,12 +256,12 @@ static void standing_fiber(struct operation *op, void *arg) {
     check_majority(r);
     if (!r->election.electable) note_candidates(r);
     if (consensus_caretaker(r->consensus) || (r->pause.disk_full && r->role.leading))
-      standing_hand_over(r); // removed, priority 0 now, without room, or elected for want of others
+      standing_hand_over(r); // it was removed, has priority 0 now, has a full disk, or is only a caretaker
     else if (!consensus_alone(r->consensus))
       consider_takeover(r);
     drive_settle(r);
   }
-  if (!r->shutdown.stopping) standing_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) standing_start(r); // Restart the fiber if its operation was killed.
 }
 
 void standing_start(struct repl *r) {
@@ -469,7 +470,7 @@ void repl_retire(struct operation *op, struct repl *r) {
     if (!await_progress(op, r, NULL)) return;
     standing_update(r);
   }
-  // A write that is still on its way must get a reply. The Node.js driver does not retry it after a closed connection if
-  // its monitor has noticed the shutdown first.
+  // Leave time for the replies to writes that clients have already sent. The Node.js driver does not retry a write
+  // after a closed connection if its monitor has noticed the shutdown first.
   if (consensus_role(r->consensus) != CONSENSUS_LEADER) (void)op_sleep(op, NOTICE_MS, NULL);
 }

@@ -7,10 +7,12 @@
 #include "common/repl/repl_internal.h"
 #include "common/store/files/disk_space.h"
 
-// Some entries are taken: a set whose members share the disk keeps its primary so.
+// A member with a full disk still accepts this many bytes of entries. A set whose members share one disk thus keeps its
+// primary.
 enum { BACKLOG_BYTES = 1 << 20 };
 
-// Who is on the way to serving goes on with what room there is, or nothing could be read.
+// Returns true if the member is already serving. A member that is still recovering or stepping up keeps applying
+// entries with the remaining space, because it could not even serve reads otherwise.
 static bool serves(const struct repl *r) {
   return r->role.state == MEMBER_PRIMARY ||
          (r->role.state == MEMBER_SECONDARY && !r->role.leading && !consensus_alone(r->consensus));

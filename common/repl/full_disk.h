@@ -1,5 +1,6 @@
-// A member whose disk is full (store/files/disk_space.h). As in a pause (pause.h) it serves reads, votes, and applies nothing
-// that changes data. It does not stand for election; as a primary it hands over if somebody can take over.
+// The behaviour of a member whose disk is full (store/files/disk_space.h). As in a pause (pause.h), it serves reads and
+// votes, but it applies nothing that changes data. It does not stand for election, and a primary transfers its
+// leadership if another member can take over.
 //
 // A secondary with a long backlog keeps applying in small steps, because its own log may be what fills the disk.
 #ifndef SHARDLET_REPL_FULL_DISK_H
@@ -9,8 +10,8 @@
 #include "common/repl/repl.h"
 #include "common/repl/space_rules.h"
 
-void full_disk_notice(struct repl *r); // Looks at the disk, and updates r->pause.
-// Whether a message is to be taken for lost: what cannot be written would pile up in memory.
+void full_disk_notice(struct repl *r); // Checks the free space, and updates r->pause.
+// Returns true if the message must be dropped, because data that cannot be written would accumulate in memory.
 bool full_disk_refuses(const struct repl *r, const struct consensus_message *m);
 
 enum space_level full_disk_level(const struct repl *r); // Returns this member's own level.

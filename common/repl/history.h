@@ -16,7 +16,7 @@ struct append_slot {
   bool copied;
 };
 
-// It starts as zero.
+// A zeroed struct is a valid empty history.
 struct repl_history {
   struct record_ring ring;
   struct vote_log votes;

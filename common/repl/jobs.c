@@ -1,4 +1,4 @@
-// The fibers that a member runs as long as it lives.
+// The background fibers of a member. repl_stop() kills them and waits for them.
 #include <stdlib.h>
 
 #include "common/repl/repl_internal.h"

@@ -40,7 +40,7 @@ void elections_follow(struct repl *r) {
   enum consensus_role role = consensus_role(r->consensus);
   bool leads = role == CONSENSUS_LEADER;
   typeof(e->timed_out) *counts = term == e->asked_for ? &e->handed_over : &e->timed_out;
-  // A candidate within the old term only asks whether it could win.
+  // A candidate that has not raised its term is only requesting pre-votes, which does not count as an election.
   if (e->stood_in != term && (leads || (role == CONSENSUS_CANDIDATE && term > e->term))) {
     e->stood_in = term;
     counts->called++;

@@ -34,7 +34,7 @@ bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) 
   return true;
 }
 
-// Writes that are on their way are answered first.
+// Waits until a leader has applied the writes that it has already proposed, so that they get their replies first.
 static bool drain(struct operation *op, struct repl *r, struct error *err) {
   overlay_release(r);
   for (uint64_t last = consensus_last(r->consensus); r->role.leading && r->apply.index < last;)
@@ -42,7 +42,8 @@ static bool drain(struct operation *op, struct repl *r, struct error *err) {
   return true;
 }
 
-// The first write after a checkpoint begins the WAL anew, which a copy must not meet half way: so that is this one.
+// The first write after a checkpoint restarts the WAL, which must not happen in the middle of a copy. This function
+// therefore stops the checkpoints and makes that write itself.
 static void keep_log(struct operation *op, struct repl *r) {
   bson_t *note = arena_bson(op->arena);
   BSON_APPEND_INT64(note, "micros", clock_mono_us());

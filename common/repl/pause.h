@@ -1,23 +1,25 @@
-// A member whose data stands still, for fsync's lock and compact. It serves reads, votes and takes entries into its
-// log.
+// Pauses all changes to a member's data, for the fsync lock and for compact. A paused member still serves reads, votes
+// and appends entries to its log.
 //
-// Invariant: a plain copy of the directory, file by file, is what a crash would have left. No entry that changes
-// something is applied and the store is frozen (store/files/freeze.h); the log's file is not written, and its WAL only
+// Invariant: a file-by-file copy of the directory is a state that a crash could have left. No entry with an effect is
+// applied, and the store is frozen (store/files/freeze.h). The log's database file is not written, and its WAL only
 // grows.
 //
-// Writers wait before they begin (repl_await_resume()). What was past that point is proposed and committed as ever, and
-// waits to be applied; and so do reads that ask for a later cluster time.
+// New writes wait before they begin (repl_await_resume()). A write that has already passed that point is proposed and
+// committed as usual, and then waits to be applied. Reads that ask for a later cluster time wait too.
 #ifndef SHARDLET_REPL_PAUSE_H
 #define SHARDLET_REPL_PAUSE_H
 
 #include "common/repl/repl.h"
 
-// One at a time: waits for the end of another. err NotPrimaryOrSecondary: its data is not complete.
+// Begins a pause, after waiting for the end of any other pause. Fails with NotPrimaryOrSecondary if the member's data
+// is not complete.
 bool repl_pause(struct operation *op, struct repl *r, struct error *err);
-void repl_resume(struct repl *r); // from any fiber; before repl_stop()
+void repl_resume(struct repl *r); // Ends the pause. Any fiber may call it, but it must precede repl_stop().
 // Yields only in a pause, or on a primary that is stalled (stall.h), has a full disk or waits for its successor. May fail
 // with InterruptedDueToReplStateChange if the primary steps down meanwhile.
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err);
-bool repl_paused_in_office(const struct repl *r); // it was primary when this pause began
+// Returns true if the member was primary when the current pause began.
+bool repl_paused_in_office(const struct repl *r);
 
 #endif

@@ -8,7 +8,7 @@
 
 // The state of periodic_noop_tick(). It starts with zeros.
 struct idle_period {
-  uint64_t ts;      // of the last applied entry
+  uint64_t ts;      // the time of the last applied entry
   int64_t since_ms; // loop_now_ms() at which the period began
 };
 

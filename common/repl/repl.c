@@ -1,4 +1,4 @@
-// A member's life: opening its log, joining its set, the fibers it runs, and an orderly end.
+// Starts and stops a member. It opens the log, joins the set, starts the background fibers and shuts down in order.
 #include "common/repl/repl.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@
 #include "common/repl/consensus/transport.h"
 #include "common/store/files/pairing.h"
 
-enum { DRAIN_MS = 2000 }; // for proposals that are under way when the process is told to end
+enum { DRAIN_MS = 2000 }; // how long a shutdown waits for pending proposals
 
 // --- start ---
 
@@ -125,7 +125,7 @@ static struct repl *repl_new(struct loop *l, const struct repl_options *o, const
   return r;
 }
 
-// Who this member is: noted with the directory, else made now.
+// Loads the member's identity from the log's notes. For a new directory, it creates and stores one.
 static void take_identity(struct repl *r, const struct opening *o) {
   if (o->identity) {
     r->instance = (uint64_t)doc_i64(o->identity, "instance", 0);
@@ -161,7 +161,7 @@ static void take_log_size(struct repl *r, const bson_t *stored, const struct rep
   bson_destroy(note);
 }
 
-// What the snapshot ends with was applied before this process.
+// Restores the position of the snapshot's last entry, which an earlier process has applied.
 static void take_position(struct repl *r, const struct opening *o) {
   bson_iter_t it;
   if (!o->position || (uint64_t)doc_i64(o->position, "index", 0) != o->found.state.snapshot.index) return;
@@ -171,7 +171,7 @@ static void take_position(struct repl *r, const struct opening *o) {
   cluster_clock_advance(r->clock, r->apply.last.ts);
 }
 
-// A configuration that was noted is the newer one until it is applied.
+// Chooses between the applied configuration and the one in the log's notes, which is the newer one until it is applied.
 static void take_config(struct repl *r, const bson_t *applied, const struct opening *o) {
   bson_oid_t own, id;
   r->config = o->config ? bson_copy(o->config) : NULL;
@@ -186,20 +186,22 @@ static void take_config(struct repl *r, const bson_t *applied, const struct open
                           bson_oid_equal(&id, &own);
 }
 
-// The clock goes on from the log's last document, whether that is applied already or not.
+// Advances the cluster clock to the time of the log's last document, whether or not that entry has been applied.
 static void continue_clock(struct operation *op, struct repl *r) {
   struct log_position last;
   if (pacing_last_document(op, r, raft_log_last(r->log), &last)) cluster_clock_advance(r->clock, last.optime.ts);
 }
 
-// What was applied last, from the log's tail that a snapshot leaves: after a clean end nothing is applied again, and
-// who waits for a time that was reached before must not wait for the next entry.
+// Finds the last applied position in the entries that the log keeps before its snapshot. After a clean shutdown, no
+// entry is replayed, and a reader that waits for a time that was already reached must not have to wait for the next
+// entry.
 static void recall_last_applied(struct operation *op, struct repl *r) {
   struct log_position last;
   if (pacing_last_document(op, r, r->apply.index, &last)) r->apply.last = last.optime;
 }
 
-// Not before the caller has its struct repl: what follows calls the hooks.
+// This step is deferred because it calls the hooks, which must not run before repl_start() has returned the struct
+// repl.
 static void settle_first(void *arg) {
   drive_settle(arg);
 }
@@ -337,7 +339,7 @@ static void repl_free(struct repl *r) {
 }
 
 void repl_stop(struct operation *op, struct repl *r) {
-  r->proposals.term = 0; // nothing new
+  r->proposals.term = 0; // Accept no new proposals.
   r->proposals.refusal = ERR_ShutdownInProgress;
   // The server has closed the other members' connections, so only a lone voter can still commit.
   if (r->consensus && consensus_alone(r->consensus)) wait_for_proposals(op, r);

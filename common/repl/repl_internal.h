@@ -28,9 +28,9 @@
 
 enum {
   HEARTBEAT_MS = 100,
-  FOUNDER_ELECTION_MS =
-      150, // as an election timeout: a founder that waits for nobody is primary before the others stand
-  SNAPSHOT_TIMEOUT_MS = 2000, // the message only starts a copy (initial_sync.h), so it may come often
+  FOUNDER_ELECTION_MS = 150, // the founder's election timeout, which is short so that it is elected first
+  // A snapshot message only starts an initial sync (initial_sync.h), so it can be repeated often.
+  SNAPSHOT_TIMEOUT_MS = 2000,
   MAX_INFLIGHT = 256,
   MAX_JOBS = 24,
   POINT_SAMPLES = 1024,
@@ -42,17 +42,17 @@ struct copy_source;
 struct script_data;
 
 // Small documents in the log's notes.
-#define GENERATION_NOTE "generation"  // {n}: of the data directory
-#define CONFIG_NOTE "config"          // a configuration that counts before it is in the data
+#define GENERATION_NOTE "generation"  // {n}: the generation of the data directory
+#define CONFIG_NOTE "config"          // a configuration that is in force before it is stored as a document
 #define LOG_SIZE_NOTE "logSize"       // {bytes} or {given}: see take_log_size()
 #define FORMER_NOTE "former"          // {id, term}: see struct repl_forced
-#define LEFT_BEHIND_NOTE "leftBehind" // {id}: of the set that goes on without this member
+#define LEFT_BEHIND_NOTE "leftBehind" // {id}: the id of the set whose forced configuration has excluded this member
 
 // The application of committed entries to the store (drive.c).
 struct repl_apply {
-  uint64_t index;     // of the last entry that is in the store
-  uint64_t term;      // of the last entry that this process has applied
-  struct optime last; // of the last applied entry that is a document
+  uint64_t index;     // the index of the last entry that is in the store
+  uint64_t term;      // the term of the last entry that this process has applied
+  struct optime last; // the position of the last applied entry that is a document
   int64_t last_wall_ms;
   uint64_t replay_target; // the member serves nothing until this index is applied; 0 once it is
   bool fiber_runs;        // the applier fiber is applying entries that the fast path left
@@ -70,7 +70,7 @@ struct repl_role {
   uint64_t first_of_term;             // index of the leader's first entry in that term, or 0 until it is proposed
   struct operation *stepping_up;      // the fiber that runs step-up recovery, or NULL
   bool unconfirmed;                   // the process stalled, and no barrier has confirmed its leadership since
-  uint64_t known_leader;              // Raft id, or 0
+  uint64_t known_leader;              // the Raft id of the current leader, or 0 if it is unknown
   int64_t state_since_ms, elected_ms; // wall clock
   int64_t led_ms;                     // loop_now_ms() of the last message from a leader
   uint64_t ticked;                    // drive_now() of the last event, which detects stalls
@@ -107,7 +107,7 @@ struct repl_catch_up {
 
 // Changes of the configuration and of Raft's member list (members/).
 struct repl_members {
-  uint64_t config_index; // of the configuration's entry, if this process applied it
+  uint64_t config_index; // the index of the configuration's entry, if this process applied it
   int64_t config_ms;     // loop_now_ms() at which that entry was applied
   bool arbiter;          // the configuration makes this member an arbiter (arbiter.h)
   bool has_arbiter;      // the configuration has an arbiter
@@ -119,7 +119,7 @@ struct repl_members {
   struct event due;      // wakes the membership fiber before its next regular step
   bool adding;           // a fiber is contacting the members that must be added
   int64_t add_at;        // loop_now_ms() before which they are not contacted again
-  uint64_t told_absent;  // config_index for which the server log has named the unreachable members
+  uint64_t told_absent;  // the config_index for which the server log has reported the unreachable members
 };
 
 // Delays and injected lags (members/delay.h).
@@ -140,20 +140,20 @@ struct point_sample { // the loop time at which an entry was applied
 struct repl_point {
   struct optime at;
   int64_t wall_ms;
-  struct optime told; // the point that a primary has last sent to this member
+  struct optime told; // the point that a primary last sent to this member
   int64_t told_wall_ms;
   uint64_t sent_index, sent_floors; // the point and store_floors_raised() when this primary last sent them to all
   struct optime released; // readers may see the entries up to here, because the log would not keep them much longer
   uint64_t announced;     // the applied index at the last announcement of the commit index
   bool has_warned;        // the server log has reported that the current lag has outlasted the history
   size_t n_samples;
-  struct point_sample samples[POINT_SAMPLES]; // of some of the entries that wait for the point, oldest first
+  struct point_sample samples[POINT_SAMPLES]; // for some of the entries after the point, oldest first
 };
 
 // Forced reconfiguration after the loss of a majority (force_reconfig.c, removal.c).
 struct repl_forced {
   bson_oid_t former;       // the set's id before the last forced reconfiguration
-  uint64_t term;           // of the configuration that this member adopted then; see consensus_require_term()
+  uint64_t term;           // the term of the configuration that this member adopted then; see consensus_require_term()
   int64_t suspended_until; // loop_now_ms() until which the member ignores Raft messages; see repl_suspend()
   bool has_former;
   bool left_behind; // the set continues without this member
@@ -183,8 +183,8 @@ struct repl_pause {
 
 // Empty entries that confirm leadership for reads (waits.c).
 struct repl_barriers {
-  uint64_t begun, finished; // counts
-  uint64_t index;           // of the last barrier proposed in this term
+  uint64_t begun, finished; // the numbers of barriers that were proposed and that have committed
+  uint64_t index;           // the index of the last barrier proposed in this term
 };
 
 // The member's own fibers (jobs.c).
@@ -263,31 +263,35 @@ static inline bool repl_holds_changes(const struct repl *r) {
   return r->pause.held || (r->pause.disk_full && !r->pause.may_unclog);
 }
 
-// Up to where barriers have got through. In a pause they overtake changes, of which no client has been told yet.
+// Returns the index up to which barriers count as complete. While changes are held back by a pause or a full disk, this
+// is the commit index. A barrier may overtake such changes, because none of them has been acknowledged to a client.
 static inline uint64_t repl_confirmed(const struct repl *r) {
   return repl_holds_changes(r) ? consensus_commit(r->consensus) : r->apply.index;
 }
 
 // --- jobs.c ---
-// Starts a fiber that repl_stop() kills and waits for. NULL: too many, or stopping.
+// Starts a fiber that repl_stop() kills and waits for. Returns NULL if there are too many or the member is stopping.
 struct operation *repl_job(struct repl *r, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
-void repl_end_jobs(struct operation *op, struct repl *r); // interrupts them and waits
+void repl_end_jobs(struct operation *op, struct repl *r); // Kills these fibers and waits until they have ended.
 
 // --- repl.c ---
-// Begins to take part: the log holds a set's entries.
+// Starts Raft from the durable `state`, and starts the member's background fibers.
 bool repl_join(struct operation *op, struct repl *r, const struct consensus_state *state, struct error *err);
 
 // --- drive.c ---
-uint64_t drive_now(void); // consensus' time
+uint64_t drive_now(void); // Returns the monotonic time in ms that Raft's events carry.
 struct consensus_output drive_output(struct repl *r);
 void drive_durable(void *ctx, size_t votes, size_t appends, bool installed);
 void drive_receive(struct repl *r, const struct consensus_message *m);
-void drive_settle(struct repl *r); // after every event: role, commit, timer
+// Updates the role, applies committed entries and sets the timer. Call it after every Raft event.
+void drive_settle(struct repl *r);
 uint64_t drive_propose(void *repl, struct entry *e);
 
 // --- roles.c ---
-void roles_follow(struct repl *r);  // consensus' role or the replay's progress may have changed
-void roles_applied(struct repl *r); // something was applied
+// Updates the member's state after Raft's role or the progress of the replay may have changed.
+void roles_follow(struct repl *r);
+// Ends the replay or begins the step-up if possible. Call it after entries were applied.
+void roles_applied(struct repl *r);
 void roles_stood_still(struct repl *r, uint64_t ms);
 void roles_set_state(struct repl *r, enum member_state s);
 
@@ -299,24 +303,26 @@ bool roles_are_outdated(const struct repl *r);
 void repl_check_state(const struct repl *r);
 
 // --- identity.c and identity_note.c ---
-struct identity { // who answers at an address
+struct identity { // the identity of the process at an address
   uint64_t instance;
   bool initiated, self;
 };
 // Queries a host that a configuration of this set names. Fails if it does not reply, is in another set, or is in this
 // set under another name.
 bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
-// Whether what another member told {replicaSetId} is of the same set, or of none. Two sets may have one name, and their
-// logs entries of one term and index: a log is only ever continued by its own set.
+// Returns true if the replicaSetId in another member's message `told` is this set's, or if either side has none. Two
+// sets can have the same name, and their logs can have entries with the same index and term. Only the id therefore
+// keeps one set from continuing the log of another.
 bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
-// Whether this instance is none of these members under another host's name. err: which one it is.
+// Returns true if the process with this instance is not in `m` yet. Otherwise `err` names both of its hosts.
 bool identity_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
-void identity_note(struct repl *r, bool joining); // durably; joining: it has yet to get its data
+// Stores this member's identity in the log's notes. `joining` means that the member does not have all of its data yet.
+void identity_note(struct repl *r, bool joining);
 
 // --- membership.c ---
 void membership_start(struct repl *r);
-// Whether raft counts exactly the votes that the configuration gives, but for members that have to get their data
-// first.
+// Returns true if Raft counts exactly the votes that the configuration gives, apart from those of members that must
+// first get their data.
 bool membership_in_force(const struct repl *r);
 // Returns true if one of these running members is not a secondary of the set yet, and is not known to be far behind.
 bool membership_expects_soon(const struct repl *r, const struct members *joining);
@@ -331,29 +337,33 @@ bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term, c
 void removal_start(struct repl *r);
 
 // --- force_reconfig.c ---
-// Of replSetReconfig with force, on a member that is not primary. given: as it came; config: complete, changed here.
-// *is_primary: nothing was done, this member is primary now.
+// Implements replSetReconfig with force on a member that is not primary. `given` is the user's document, and `config`
+// is its normalized form, which this function changes. If this member has become primary meanwhile, the function sets
+// *is_primary and does nothing else.
 bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, bson_t *config, bool *is_primary,
                      struct error *err);
-void survivors_describe(const struct repl *r, bson_t *reply); // what others have to know, in the reply to _isSelf
-// By another member's reply: whether it is of the former set and may follow this one; whether its set has left this
-// member behind.
+// Appends the fields that a forced reconfiguration needs to the reply to _isSelf.
+void survivors_describe(const struct repl *r, bson_t *reply);
+// These functions examine another member's reply to _isSelf. The first returns true if that member belongs to the
+// former set and may join this one. The second returns true if its set has been forced to continue without this member.
 bool survivors_may_join(const struct repl *r, const bson_t *told);
 bool survivors_left_behind(const struct repl *r, const bson_t *told);
-void survivors_tell(struct operation *op, struct repl *r, const char *host, uint64_t id); // to follow, if it may
+// Sends the forced configuration to a member of the former set, if that member may join.
+void survivors_tell(struct operation *op, struct repl *r, const char *host, uint64_t id);
 bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, const bson_t *config,
-                      struct error *err);                   // the other side
-void survivors_adopt(struct repl *r, const bson_t *config); // the set has another id now
+                      struct error *err); // Handles the request of survivors_tell().
+// Adopts a forced configuration, which gives the set a new id.
+void survivors_adopt(struct repl *r, const bson_t *config);
 
 // --- waits.c ---
-uint64_t waits_propose_barrier(struct repl *r); // its index; 0: not the leader
+uint64_t waits_propose_barrier(struct repl *r); // Returns the barrier's index, or 0 if this member cannot propose.
 // Proposes an entry that only advances the time. Returns its index, or 0 if this member cannot propose.
 uint64_t waits_propose_noop(struct repl *r, bool periodic);
 // Returns the time of the log's last entry if that entry follows `index`, and 0 otherwise.
 uint64_t waits_last_time_after(const struct repl *r, uint64_t index);
 
 // --- status.c ---
-const char *status_primary(const struct repl *r); // the primary's address; NULL = unknown now
+const char *status_primary(const struct repl *r); // Returns the primary's address, or NULL if it is unknown.
 // Returns true if another member is connected and was heard within the election timeout.
 bool status_is_healthy(const struct repl *r, uint64_t id);
 
@@ -363,9 +373,9 @@ int64_t failover_duration_ms(const struct repl *r);
 // Transfers the leadership of a member that cannot stay primary. If no successor has caught up, picks the closest one.
 void standing_hand_over(struct repl *r);
 void standing_start(struct repl *r);
-void standing_founded(
-    struct repl *r); // there is a leader, or it takes too long: the election timeout is the configured one
-void standing_update(struct repl *r); // the configuration or the time may say something else now
+void standing_founded(struct repl *r); // Ends the founder's short timeout once a leader exists or time is up.
+// Recomputes whether this member may stand for election, which depends on the configuration and the time.
+void standing_update(struct repl *r);
 
 // Returns the temporary reason why this member does not stand for election, or NULL. Ignores the configuration.
 const char *standing_obstacle(const struct repl *r);
@@ -373,21 +383,25 @@ const char *standing_obstacle(const struct repl *r);
 size_t standing_rank(const struct repl *r, uint64_t excluded);
 
 // --- failover.c ---
-void failover_connection_closed(struct repl *r, uint64_t id); // a transport_closed
+// This is the transport_closed callback. It checks whether the leader has exited.
+void failover_connection_closed(struct repl *r, uint64_t id);
 
 // --- compaction.c ---
 void pacing_start(struct repl *r);
 uint64_t pacing_bytes_since_snapshot(const struct repl *r); // Returns the amount of log that a restart would replay.
 void pacing_note_group(struct repl *r, uint64_t bytes);     // Keeps more of the log for a while after an entry group.
-bool pacing_snapshot(struct operation *op, struct repl *r); // now; false: nothing new, or not possible
-struct log_position { // the last document at or before an index, which optime.index is
+// Takes a snapshot now. Returns false if nothing is new or if a snapshot is not possible.
+bool pacing_snapshot(struct operation *op, struct repl *r);
+struct log_position { // The time and term of the last entry at or before optime.index that is a document.
   struct optime optime;
   int64_t wall_ms;
 };
-// That document with its own index, from what the log has still; false: none, or too far back.
+// Finds the last entry at or before `index` that is a document, and reports it with its own index. Returns false if the
+// log no longer has such an entry, or if it is too far back.
 bool pacing_last_document(struct operation *op, struct repl *r, uint64_t index, struct log_position *out);
 void pacing_position(struct operation *op, struct repl *r, uint64_t index, struct log_position *out);
-// That is what the snapshot ends with: a member that starts from it knows the time that it has reached.
+// Stores the position at which the snapshot ends, so that a member that starts from the snapshot knows which time it
+// has reached.
 void pacing_note_position(struct repl *r, const struct log_position *p);
 
 #endif

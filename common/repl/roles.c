@@ -1,8 +1,9 @@
-// Roles: from raft's leader to MongoDB's primary, and back.
+// The transitions from Raft's leader to MongoDB's primary, and back.
 //
-// A leader proposes an entry of its own first. When that is applied, so is everything that was committed before it: now
-// statements can be evaluated, by the node's own recovery (hooks.stepping_up) first. Only after that the member calls
-// itself primary. What was proposed and not applied when leadership is lost may or may not take effect.
+// A new leader first proposes an entry of its own. When that entry is applied, so are all entries that were committed
+// before it, and statements can be evaluated. The node's own recovery (hooks.stepping_up) runs first, and only then
+// does the member report that it is primary. If it loses its leadership, its unapplied proposals may or may not take
+// effect.
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/repl/members/initial_sync.h"
@@ -30,12 +31,12 @@ static void forget_replay(struct repl *r) {
   r->apply.replay_target = 0;
 }
 
-// What a member is that does not lead. One that has a part of its set's data only is no secondary yet. A removed one
-// learns it from the configuration: raft sends it nothing any more. One that was added is not in its own log's list of
-// members before it has caught up.
+// Sets the state of a member that does not lead. A member that has only a part of the set's data is not a secondary
+// yet. A removed member learns of its removal from the configuration, because Raft no longer sends it anything. A new
+// member is not in the member list of its own log until it has caught up.
 static void set_idle_state(struct repl *r) {
   enum member_state s = MEMBER_SECONDARY;
-  // After a clean end nothing is left to replay, and nothing may come for long.
+  // End the replay here too, because after a clean shutdown no entry is replayed, and the next one may not arrive soon.
   if (r->apply.replay_target && r->apply.index >= r->apply.replay_target) forget_replay(r);
   initial_sync_applied(r);
   if (r->members.removed)
@@ -54,7 +55,7 @@ static void step_up(struct operation *op, void *arg) {
   uint64_t term = r->role.leading;
   struct error err = {0};
   bool ok = true;
-  // A new set's first one, or one that was forced.
+  // Write the configuration if it is not stored as a document yet, as in a new set or after a forced reconfiguration.
   if (config_is_unwritten(r, config_load(r, op->arena))) ok = config_write(op, r, r->config, &err);
   if (ok && r->role.leading == term && r->hooks.stepping_up) r->hooks.stepping_up(op, r->hooks.ctx);
   if (!ok && r->role.leading == term && !r->shutdown.stopping) {
@@ -112,17 +113,19 @@ static void end_leading(struct repl *r) {
   log_info("REPL", "Leadership ended", "term:l", (int64_t)term);
   r->role.leading = r->role.first_of_term = 0;
   if (consensus_caretaker(r->consensus) && consensus_term(r->consensus) == term) record_demotion(r, term);
-  r->barriers.index = 0; // may never be applied: the next leader's log need not have it, nor be as long
+  // The barrier may never be applied, because the next leader's log may lack it and may even end before its index.
+  r->barriers.index = 0;
   r->proposals.term = 0;
   r->proposals.refusal = ERR_NotWritablePrimary;
   proposals_lose(&r->proposals, ERR_InterruptedDueToReplStateChange);
-  event_signal(&r->pause.resumed); // who waits to write has to go elsewhere
+  event_signal(&r->pause.resumed); // Wake the waiting writes, so that they fail and are retried on the next primary.
   event_signal(write_stall_event());
   if (r->role.stepping_up) operation_kill(r->role.stepping_up, ERR_InterruptedDueToReplStateChange);
   set_idle_state(r);
 }
 
-// What this member asked of a leader that fell silent is asked of the next one: nobody else would end those calls.
+// Interrupts this member's calls to a leader that has fallen silent, so that they can be sent to the next leader.
+// Nothing else would end those calls.
 static void give_up_silent(struct repl *r, uint64_t leader) {
   const struct member *m = leader ? members_find(consensus_members(r->consensus), leader) : NULL;
   int64_t heard = transport_heard(r->transport, leader);
@@ -158,22 +161,24 @@ void roles_follow(struct repl *r) {
   }
 }
 
-// --- a process that stood still ---
+// --- confirming the leadership after a stall ---
 
 static void dispel_doubt(struct operation *op, void *arg) {
   struct repl *r = arg;
   uint64_t term = r->role.leading, index = 0;
   bool waits = true, timed_out;
   while (waits && r->role.leading == term && (!index || repl_confirmed(r) < index)) {
-    if (!index) index = waits_propose_barrier(r); // refused while leadership is handed over, which may fail
+    // A barrier is refused during a leadership transfer. The transfer may fail, so the loop tries again.
+    if (!index) index = waits_propose_barrier(r);
     waits = event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) || timed_out;
   }
-  // Killed by somebody: again. What is not primary any more has no doubts.
+  // Start again if this fiber was killed. A member that no longer leads has nothing to confirm.
   r->role.unconfirmed = !waits && r->role.leading == term && repl_job(r, "replDoubt", dispel_doubt, r) != NULL;
   event_signal(&r->progressed);
 }
 
-// Somebody else may lead by now. This member is not primary to anyone before an entry that it proposes now is applied.
+// Another member may have been elected during the stall. This member therefore does not report itself as primary until
+// an entry that it proposes now has been applied.
 void roles_stood_still(struct repl *r, uint64_t ms) {
   if (!r->role.leading || r->role.unconfirmed || consensus_alone(r->consensus)) return;
   log_warn("REPL", "Process was stalled; confirming that it is still primary", "millis:l", (int64_t)ms);

@@ -1,4 +1,4 @@
-// Which role a member has now, for those who ask. roles.c changes it.
+// Reports a member's current role, and checks that its state is valid. roles.c changes the role.
 #include "common/base/invariant.h"
 #include "common/net/loop/trace.h"
 #include "common/repl/repl_internal.h"

@@ -1,4 +1,4 @@
-// What a member tells about itself and its set: hello and replSetGetStatus.
+// Describes a member and its set in the replies to hello and replSetGetStatus.
 #include "common/repl/status.h"
 
 #include <stdio.h>
@@ -24,7 +24,7 @@ static void append_optime(bson_t *doc, const char *name, const struct optime *t)
   bson_append_document_end(doc, sub);
 }
 
-// The host by which the configuration knows the member with this id. NULL: unknown.
+// Returns the address of the member with this Raft id, or NULL if it is unknown.
 static const char *host_of(const struct repl *r, uint64_t id) {
   if (!r->consensus || !id) return NULL;
   const struct member *m = members_find(consensus_members(r->consensus), id);
@@ -33,7 +33,8 @@ static const char *host_of(const struct repl *r, uint64_t id) {
 
 const char *status_primary(const struct repl *r) {
   if (r->role.state == MEMBER_PRIMARY) return repl_is_primary(r) ? r->self : NULL;
-  return r->role.known_leader == r->id ? NULL : host_of(r, r->role.known_leader); // it may be stepping up still
+  // This member can be the leader without being primary, because it may still be stepping up.
+  return r->role.known_leader == r->id ? NULL : host_of(r, r->role.known_leader);
 }
 
 static void append_primary(const struct repl *r, bson_t *reply) {
@@ -93,7 +94,7 @@ static void append_own_traits(const struct repl *r, bson_t *reply) {
   }
 }
 
-// Grows with the term, so that clients tell a new primary from an old one.
+// Builds an electionId that grows with the term, so that clients can tell a new primary from an old one.
 static void election_id(uint64_t term, bson_oid_t *oid) {
   oid->bytes[0] = 0x7f;
   memset(oid->bytes + 1, 0xff, 3);
@@ -168,7 +169,7 @@ static int32_t config_id(const struct repl *r, const char *host) {
   return config_find_member(r->config, host, &m) ? m.id : -1;
 }
 
-// Whoever is not primary gets its entries from the one that is.
+// Reports the leader as the sync source, because every other member receives its entries from the leader.
 static void append_sync_source(const struct repl *r, enum member_state state, const char *host, bson_t *doc) {
   const char *leader = host_of(r, r->role.known_leader);
   bool follows = state == MEMBER_SECONDARY || state == MEMBER_RECOVERING || state == MEMBER_STARTUP2;
@@ -191,7 +192,7 @@ static void append_progress(bson_t *doc, const struct optime *last, int64_t wall
   BSON_APPEND_DATE_TIME(doc, "lastWrittenWallTime", wall_ms);
 }
 
-// Of another member: when this one learned of it.
+// Appends the time of the election. If another member has won, it is the time at which this member learned of that.
 static void append_election(const struct repl *r, bson_t *doc) {
   doc_append_ts(doc, "electionTime", (uint64_t)(r->role.elected_ms / 1000) << 32 | 1);
   BSON_APPEND_DATE_TIME(doc, "electionDate", r->role.elected_ms);
@@ -217,7 +218,7 @@ static void append_self(const struct repl *r, bson_t *doc) {
   if (r->role.state == MEMBER_PRIMARY) append_election(r, doc);
 }
 
-// Why a member counts as not reachable; "" when it does not.
+// Appends the reason why a member counts as unreachable, or "" if it is healthy.
 static void append_contact(bson_t *doc, bool healthy, int64_t silent_ms, const char *mismatch) {
   char text[64] = "";
   if (!healthy && silent_ms < 0)
@@ -234,7 +235,8 @@ bool status_is_healthy(const struct repl *r, uint64_t id) {
          transport_is_connected(r->transport, id);
 }
 
-// Of another member: what it told, and when it was heard. Members talk to each other several times a second.
+// Describes another member from its last report and the time of its last message. Members send reports several times a
+// second.
 static void append_other(const struct repl *r, uint64_t id, const char *host, bson_t *doc) {
   static const struct report nothing = {.state = MEMBER_DOWN};
   int64_t heard = transport_heard(r->transport, id), now = loop_now_ms(r->loop);

@@ -9,7 +9,7 @@
 
 enum { BACKOFF_MEMBERS = 7 }; // the maximum number of voters
 
-// It starts as zero. The times are monotonic milliseconds.
+// A zeroed struct has no failures. The times are monotonic milliseconds.
 struct takeover_backoff {
   struct takeover_attempts {
     uint64_t id; // Raft id

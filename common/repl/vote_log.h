@@ -7,7 +7,7 @@
 
 enum { VOTE_LOG_ANSWERS = 16 }; // enough for two answers to each other voter
 
-// It starts as zero.
+// A zeroed struct has no logged answers.
 struct vote_log {
   struct logged_answer {
     uint64_t key;

@@ -1,8 +1,8 @@
-// The configuration document of a set: where it lives. What it says is in config_document.c, what a user may write in
-// config_given.c.
+// Stores and loads the configuration document of a set. config_document.c interprets it, and config_given.c validates a
+// user's input.
 //
-// It is a replicated document in local.system.replset, whose uuid is the same in every set, so that applying recognises
-// a new one without looking at names.
+// It is a replicated document in local.system.replset. That collection has the same UUID in every set, so a new
+// configuration in an applied entry is recognized without comparing names.
 #include "common/repl/members/config.h"
 
 #include <string.h>
@@ -20,7 +20,7 @@ static const uint8_t config_uuid[16] = {0x72, 0x65, 0x70, 0x6c, 0x73, 0x65, 0x40
                                         0x80, 0x63, 0x6f, 0x6e, 0x66, 0x69, 0x67, 0x31};
 static const char config_ns[] = "local.system.replset";
 
-// --- where it lives ---
+// --- the stored document ---
 
 const bson_t *config_load(struct repl *r, struct arena *a) {
   struct collection *c = store_collection_by_uuid(r->store, config_uuid);
@@ -59,10 +59,12 @@ void config_replace(struct repl *r, const bson_t *config) {
 
 static bool puts_own_config(const struct repl *r, const struct change *c) {
   if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || c->kind != CHANGE_PUT) return false;
-  return !strcmp(doc_str(&c->doc, "_id", ""), r->set_name); // a former standalone server has had another one
+  // A former standalone server also has the configuration of its hidden set.
+  return !strcmp(doc_str(&c->doc, "_id", ""), r->set_name);
 }
 
-// One that was added knows the configuration that did it, and then applies the log, where earlier ones are without it.
+// Adopts an applied configuration unless a newer one is in force. A new member already knows the configuration that
+// added it, and then applies the log, whose earlier configurations do not name it.
 static bool look_at_change(void *ctx, const struct change *c) {
   struct repl *r = ctx;
   if (!puts_own_config(r, c)) return true;
@@ -78,7 +80,7 @@ static bool check_first_change(void *is_config, const struct change *c) {
 }
 
 void config_applied(struct repl *r, const bson_t *entry) {
-  // Nearly every entry is about something else: its first change tells.
+  // Few entries contain a configuration, and it is always the first change, so only that change is checked.
   bool is_config = false;
   changes_each(entry, check_first_change, &is_config);
   if (!is_config) return;

@@ -14,22 +14,27 @@ enum {
   MIN_ELECTION_MS = 200,
 };
 
-const bson_t *config_load(struct repl *r, struct arena *a); // as applied; NULL = none
-void config_applied(struct repl *r, const bson_t *entry);   // takes a new one over, if the entry has one
+// Returns the applied configuration, or NULL if there is none.
+const bson_t *config_load(struct repl *r, struct arena *a);
+// Adopts the configuration in an applied entry, if the entry has one.
+void config_applied(struct repl *r, const bson_t *entry);
 // Takes over a newer configuration from a committed entry that is not applied yet (delay.h).
 void config_adopt_early(struct repl *r, const bson_t *entry);
-// A configuration as another member has applied it. Taken over, until the process ends, if it is newer than this one's
-// and does not name this member. Returns whether.
+// Adopts the configuration that another member has applied, if it is newer than this member's and does not name this
+// member. It is kept only in memory. Returns true if it was adopted.
 bool config_learn_removal(struct repl *r, const bson_t *told);
-// Takes one over that is not in the data yet, and notes it beside the log. The next primary writes it.
+// Adopts a configuration that is not stored as a document yet, and saves it in the log's notes. The next primary writes
+// the document.
 void config_replace(struct repl *r, const bson_t *config);
-bool config_is_unwritten(const struct repl *r, const bson_t *applied); // applied: NULL = none
-void config_reload(struct repl *r, struct arena *a);                   // all applied data is another
-// Writes it as an entry (creating the collection before, if need be) and waits until it is applied.
+// Returns true if r->config is newer than the applied configuration, which may be NULL.
+bool config_is_unwritten(const struct repl *r, const bson_t *applied);
+// Reloads the configuration after an initial sync has replaced all data.
+void config_reload(struct repl *r, struct arena *a);
+// Writes the configuration through the log, and waits until it is applied. Creates its collection first if necessary.
 bool config_write(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
 
-// A full document out of what a user gave: defaults filled in, number types as MongoDB has them. err: what is wrong
-// with it, as MongoDB says it.
+// Builds the complete document from a user's configuration, with the defaults and with MongoDB's number types. If the
+// configuration is invalid, it fails with MongoDB's error.
 bool config_normalize(const struct repl *r, struct arena *a, const bson_t *given, int64_t term, bson_t *out,
                       struct error *err);
 
@@ -54,7 +59,7 @@ size_t config_members(const bson_t *config);
 // Gets settings.replicaSetId, which changes only if the set is forced to go on without a majority. Returns false if there
 // is no configuration.
 bool config_set_id(const bson_t *config, bson_oid_t *out);
-void config_put_set_id(bson_t *config, const bson_oid_t *id); // in the place of the one that it has
+void config_put_set_id(bson_t *config, const bson_oid_t *id); // Overwrites the existing settings.replicaSetId.
 int64_t config_election_timeout(const bson_t *config);        // ms
 // Returns the electionTimeoutMillis that users see. Unless a user has set it, realisticFailures makes it MongoDB's default,
 // which is then the time of a failover. Raft keeps its shorter timeout.
@@ -64,10 +69,13 @@ const bson_t *config_as_shown(struct arena *a, const bson_t *config);
 // Appends electionTimeoutMillis to the `settings` of a configuration that follows `current`, which may be NULL. `given`
 // has the user's settings.
 void config_append_election_timeout(const bson_t *current, const bson_t *given, bson_t *settings);
-int64_t config_heartbeat_interval(const bson_t *config); // ms; shown, but members talk more often
-// Whether a set may go from one configuration to the other in one step. force: only what can never be.
+// Returns the interval in ms that users see. Members actually exchange messages more often.
+int64_t config_heartbeat_interval(const bson_t *config);
+// Returns true if a set may change from `old` to `next` in one step. With `force`, it rejects only the changes that are
+// never allowed.
 bool config_may_follow(const bson_t *old, const bson_t *next, bool force, struct error *err);
-// Whether this member is in the configuration, and may be primary by it: who founds a set, or leads it, has to.
+// Returns true if the configuration names this member and lets it become primary. The member that initiates or leads a
+// set must meet this condition.
 bool config_elects(const struct repl *r, const bson_t *config, const char *self, struct error *err);
 
 #endif

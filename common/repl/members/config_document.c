@@ -1,4 +1,4 @@
-// What a set's configuration document says, and which may follow it.
+// Reads a set's configuration document, and decides which configurations may follow it.
 #include <string.h>
 
 #include "common/net/loop/period.h"

@@ -1,4 +1,4 @@
-// What a user may write into a set's configuration, and the full document that is made of it.
+// Validates the configuration that a user has given, and builds the complete document from it.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +34,7 @@ static bool known_fields(const bson_t *doc, const char *const *names, const char
   return true;
 }
 
-// "host:port"; the port is added when it is missing.
+// Returns "host:port", with the default port if none is given. Returns NULL if the host is invalid.
 static const char *normal_host(struct arena *a, const char *host) {
   if (!*host) return NULL;
   const char *colon = strrchr(host, ':'), *bracket = strrchr(host, ']');
@@ -128,7 +128,7 @@ struct seen_members {
   int32_t conflict_code;
 };
 
-// Only this machine finds such an address, and each machine another member at it.
+// Returns true for a loopback address, which would name a different member on each machine.
 static bool is_local(const char *host) {
   return !strncmp(host, "localhost:", 10) || !strncmp(host, "127.", 4) || !strncmp(host, "[::1]", 5);
 }
@@ -230,7 +230,7 @@ static bool has_tag(const bson_t *config, const char *name) {
   return false;
 }
 
-// One of getLastErrorModes: {tag: how many different values}.
+// Checks one mode of getLastErrorModes, which has the form {tag: number of distinct values}.
 static bool check_mode(const bson_t *config, const bson_iter_t *mode, struct error *err) {
   const char *name = bson_iter_key(mode);
   bson_iter_t tag;
@@ -249,7 +249,7 @@ static bool check_mode(const bson_t *config, const bson_iter_t *mode, struct err
   return true;
 }
 
-// config: the new one, with its members.
+// `config` is the new configuration, and it already has its members.
 static bool check_modes(const bson_t *settings, const bson_t *config, struct error *err) {
   bson_iter_t it, mode;
   if (!doc_get(settings, "getLastErrorModes", &it)) return true;
@@ -260,7 +260,7 @@ static bool check_modes(const bson_t *settings, const bson_t *config, struct err
   return true;
 }
 
-// Only what rs.conf() shows may come back.
+// Accepts getLastErrorDefaults only with the values that rs.conf() shows, so that a user can pass that document back.
 static bool check_defaults(const bson_t *settings, struct error *err) {
   bson_iter_t it, field;
   if (!doc_get(settings, "getLastErrorDefaults", &it)) return true;
@@ -312,7 +312,7 @@ static bool append_settings(const struct repl *r, const bson_t *given, bson_t *o
   return true;
 }
 
-// The parts besides members and settings.
+// Checks the top-level fields other than `members` and `settings`.
 static bool check_top(const struct repl *r, const bson_t *given, struct error *err) {
   static const char *const names[] = {
       "_id",      "version",   "term", "configsvr", "members", "protocolVersion", "writeConcernMajorityJournalDefault",
@@ -324,7 +324,8 @@ static bool check_top(const struct repl *r, const bson_t *given, struct error *e
     return invalid(err, "Attempting to initiate a replica set with name %s, but command line reports %s; rejecting",
                    name, r->set_name);
   bool is_config = !strcmp(r->program, "configsvr");
-  bool wants_config = doc_bool(given, "configsvr", is_config && !r->config); // a first one need not say it
+  // The first configuration of a config server may omit the field.
+  bool wants_config = doc_bool(given, "configsvr", is_config && !r->config);
   if (wants_config && !is_config)
     return invalid(err, "Nodes being used for config servers must be started with the --configsvr flag");
   if (!wants_config && is_config)

@@ -1,4 +1,4 @@
-// The side of an initial sync that is copied from: the leader. See initial_sync.h.
+// The source of an initial sync, which is the leader. See initial_sync.h.
 //
 // Three internal commands, each of which the copying member repeats if its connection breaks:
 //   _initialSyncBegin {set, id, format}       -> {session, index, term, members, membersIndex, last: {ts, t, wall},
@@ -6,7 +6,7 @@
 //   _initialSyncRead {session, file, at}      -> {size, data}; {gone: true} when the file was dropped meanwhile
 //   _initialSyncEnd {session}                 -> {applied: index}
 //
-// A session is forgotten when its member is silent for a while, begins another one, or leadership ends.
+// A session ends when its member has been silent for a while or begins another session, or when the leadership ends.
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -27,13 +27,13 @@ enum { MAX_SESSIONS = 8, SILENT_MS = 60000 };
 struct copy_session {
   struct arena *arena;
   uint64_t number, member;
-  uint64_t index; // the snapshot's: the log is kept behind it
+  uint64_t index; // the index of the snapshot, after which the log is kept
   struct copy_item *items;
   size_t n_items;
   int64_t bytes;
   int64_t used_ms;
-  bool busy;   // a command works on it
-  bool doomed; // to be freed when that ends
+  bool busy;   // a command is using the session
+  bool doomed; // the session is freed when that command ends
   int fd;      // an image of item `open`; -1 = none
   size_t open;
   int64_t size;
@@ -84,7 +84,7 @@ int64_t copy_source_bytes(const struct repl *r, uint64_t member) {
   return 0;
 }
 
-// What the member has of the log: the snapshot, or more once it follows from there.
+// Returns the last index that the member has. That is the snapshot's index until the member replicates later entries.
 static uint64_t has(const struct repl *r, const struct copy_session *s) {
   uint64_t match = consensus_match(r->consensus, s->member);
   return match > s->index ? match : s->index;
@@ -97,7 +97,8 @@ uint64_t copy_source_needs(struct repl *r, uint64_t kept) {
   for (size_t i = source->n; i-- > 0;) {
     struct copy_session *s = source->sessions[i];
     int64_t heard = transport_heard(r->transport, s->member), last = heard > s->used_ms ? heard : s->used_ms;
-    // Having all files is not enough: what was written meanwhile has to follow, while more is written.
+    // The session outlasts the copy of the files, because the member still needs the entries that were written
+    // meanwhile.
     bool caught_up = s->index <= consensus_match(r->consensus, s->member) && has(r, s) > kept;
     if (!s->busy && (caught_up || now - last > SILENT_MS))
       session_end(source, i);
@@ -146,7 +147,7 @@ static struct copy_session *session_of(struct repl *r, const bson_t *body, struc
   for (size_t i = 0; i < r->copies->n; i++) {
     struct copy_session *s = r->copies->sessions[i];
     if (s->number != number) continue;
-    if (s->busy) { // with a request whose connection broke
+    if (s->busy) { // The session is still serving a request whose connection broke.
       return error_null(err, ERR_ConflictingOperationInProgress, "the request before is still worked on");
     }
     s->used_ms = loop_now_ms(r->loop);
@@ -192,7 +193,8 @@ bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, b
                      STORE_FORMAT);
   if (not_leader(r, err)) return false;
   uint64_t term = leading_term(r);
-  (void)pacing_snapshot(op, r); // a fresh one; false also when nothing is new
+  // Take a fresh snapshot if possible. The last one also serves, and the call returns false if nothing is new.
+  (void)pacing_snapshot(op, r);
   if (leading_term(r) != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
   const struct snapshot_mark *mark = consensus_last_snapshot(r->consensus);
   struct log_position last = {0};
@@ -200,10 +202,10 @@ bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, b
     index = mark->index;
     pacing_position(op, r, index, &last);
   }
-  // From here to the session without a wait: the log is not cut in between.
+  // Nothing yields from here until the session exists, so the log cannot be cut in between.
   if (leading_term(r) != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
   if (!mark->index) return error_set(err, ERR_OperationFailed, "there is no snapshot to begin with yet");
-  // The call to copy may have crossed the member's word that an earlier copy is complete.
+  // The member may have completed an earlier copy while the snapshot message that started this one was in flight.
   uint64_t match = consensus_match(r->consensus, member);
   if (match && match >= consensus_first(r->consensus))
     return error_set(err, ERR_OperationFailed, "no copy is needed: the log has all that this member lacks");

@@ -1,20 +1,20 @@
-// A set that has lost its majority for good goes on by force, as a set of its survivors.
+// Forced reconfiguration, which lets the survivors of a set continue after the permanent loss of its majority.
 //
-// replSetReconfig with force, on a member without a primary:
+// On a member without a primary, replSetReconfig with force takes these steps:
 //
-//   1. Nobody else may lead: a member that hears of a primary, or of one within two election timeouts, passes the
-//      command on to it.
-//   2. Of the members that the new configuration names those are asked that answer. The command goes to the one whose
-//      log is the newest: only what the lost members alone had is lost. That member compares the logs again, and
-//      suspends the others meanwhile, so that they cannot elect a primary whose writes the recovery would discard.
-//   3. That one becomes the only voter (consensus_force()), and all of its log is committed. One write to its log has
-//      that, the new configuration, and the set's new id.
-//   4. The others follow when their data is a part of its: they take over the new id, and get their votes as any member
-//      that is added. They do not stand for election until their logs have the new member list.
+// 1. It ensures that no member leads. If this member knows of a primary, or hears from one within two election
+//    timeouts, it forwards the command to that primary.
+// 2. It queries the members of the new configuration that reply, and forwards the command to the one with the newest
+//    log. The only lost entries are then those that no survivor has. That member compares the logs again, and it
+//    suspends the others meanwhile, so that they cannot elect a primary whose writes the recovery would discard.
+// 3. That member becomes the only voter (consensus_force()), and its whole log is committed. One write to its log
+//    stores this change, the new configuration and the set's new id.
+// 4. Each other member joins if its committed entries are a prefix of that log. It adopts the new id, and gets its vote
+//    like any new member. It does not stand for election until its log has the new member list.
 //
-// The id (settings.replicaSetId) is what keeps the lost ones away if they come back: members of different ids do not
-// talk to each other. Each member asks the others whether they have gone on without it, before it stands for election
-// and then now and again (removal.c); so a majority that comes back finds out, if it can reach a survivor.
+// The id (settings.replicaSetId) keeps the lost members out if they return, because members with different ids do not
+// communicate. Each member asks the others whether they have continued without it, before it first stands for election
+// and then periodically (removal.c). A returning majority thus learns of the recovery if it can reach a survivor.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -29,11 +29,13 @@ enum {
   ASK_MS = 3000,
   PASS_ON_MS = 120000,
   LOOK_MS = 100,
-  SUSPEND_MS = 10000,  // half of it is for the comparison, and the rest for telling the survivors
-  FORCED_TERMS = 1000, // more elections than those who come back hold before they ask
+  SUSPEND_MS = 10000, // half of it is for the comparison, and the rest for telling the survivors
+  // The increase of the term. It exceeds the number of elections that returning members can hold before they learn of
+  // the recovery.
+  FORCED_TERMS = 1000,
 };
 
-struct position { // of an entry
+struct position { // the index and term of an entry
   uint64_t index, term;
 };
 
@@ -42,11 +44,11 @@ struct survivor {
   uint64_t id;
   struct position last, commit;
   uint64_t term;
-  bool can_lead; // by the new configuration
+  bool can_lead; // the new configuration lets it become primary
   bool hindered; // it has a standing_obstacle()
 };
 
-// --- who has what ---
+// --- the logs of the survivors ---
 
 static void append_position(bson_t *to, const char *name, uint64_t index, uint64_t term) {
   BCON_APPEND(to, name, "{", "index", BCON_INT64((int64_t)index), "term", BCON_INT64((int64_t)term), "}");
@@ -103,7 +105,8 @@ void survivors_describe(const struct repl *r, bson_t *reply) {
   if (r->forced.comparing) BSON_APPEND_BOOL(reply, "comparing", true);
 }
 
-// What a member has committed is a part of this one's log, or so old that it gets all data anew.
+// Returns true if another member's committed entries are a prefix of this member's log, or if they end so early that
+// the member will need an initial sync anyway.
 static bool is_part(const struct repl *r, const struct position *commit) {
   uint64_t term = consensus_term_of(r->consensus, commit->index);
   return commit->index <= consensus_last(r->consensus) && (!term || term == commit->term);
@@ -170,9 +173,9 @@ static bool read_survivor(const struct repl *r, const char *host, const bson_t *
   return true;
 }
 
-// --- going on ---
+// --- forcing the configuration ---
 
-// The command on another member. false without err: it does not answer.
+// Forwards the command to another member. Returns false without setting `err` if that member does not reply.
 static bool pass_on(struct operation *op, struct repl *r, const char *host, const bson_t *given, struct error *err) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
@@ -331,7 +334,7 @@ static bool compare(struct operation *op, struct repl *r, const bson_t *config, 
                    c->best->host);
 }
 
-// The set's new id, and a version and term above all that the lost members may come back with.
+// Gives the configuration a new set id, and a term above any with which the lost members can return.
 static void mark_forced(struct repl *r, bson_t *config, uint64_t term) {
   bson_iter_t it;
   bson_oid_t id;
@@ -362,7 +365,8 @@ static uint64_t known_term(const struct repl *r) {
   return BSON_MAX(consensus_term(r->consensus), adopted);
 }
 
-// Without a wait from the last look at who leads on: until then this member may still vote for somebody.
+// Makes this member the only voter. Nothing may yield between check_may_lead() and consensus_force(), because this
+// member could vote for another candidate in between.
 static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others, size_t n,
                   struct error *err) {
   uint64_t term = known_term(r);
@@ -448,7 +452,7 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
   return a.led;
 }
 
-// --- those that follow ---
+// --- the other survivors ---
 
 void survivors_tell(struct operation *op, struct repl *r, const char *host, uint64_t id) {
   const bson_t *reply;
@@ -470,8 +474,8 @@ void survivors_tell(struct operation *op, struct repl *r, const char *host, uint
 bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, const bson_t *config,
                       struct error *err) {
   struct position commit = take_position(told, "commit");
-  if (!survivors_left_behind(r, told)) return true; // nothing new
-  // Nothing was committed here since the other one compared.
+  if (!survivors_left_behind(r, told)) return true; // The request does not announce a forced configuration of this set.
+  // Reject the configuration if this member has committed more entries since the sender compared the logs.
   if (known_commit(r) != commit.index)
     return error_set(err, ERR_ConflictingOperationInProgress, "this member has accepted newer writes");
   if (is_only_voter(r))

@@ -1,4 +1,4 @@
-// Who a member is: what it tells of itself, and who answers at an address.
+// Reports this member's identity, and queries the identity of the process at another address.
 #include <raft.h>
 #include <string.h>
 

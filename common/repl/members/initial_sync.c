@@ -1,8 +1,8 @@
-// The side of an initial sync that copies. See initial_sync.h.
+// The member that receives an initial sync. See initial_sync.h.
 //
-// One attempt is one fiber. It ends with the member on the leader's data, or with nothing changed; then the leader's
-// next snapshot message begins another one. Only when the log has been replaced it must not end before the store is
-// exchanged, too: if it is killed in between, another fiber goes on.
+// Each attempt runs in one fiber. It either switches the member to the leader's data or changes nothing, in which case
+// the leader's next snapshot message starts another attempt. Once the log has been replaced, the store must be replaced
+// too, so another fiber continues if the first is killed in between.
 #include "common/repl/members/initial_sync.h"
 
 #include <errno.h>
@@ -21,12 +21,12 @@
 #include "common/store/files/pairing.h"
 
 enum {
-  BEGIN_MS = 60000, // the leader takes a snapshot
-  READ_MS = 300000, // and an image of a file, before its first part
+  BEGIN_MS = 60000, // allows the leader to take a snapshot
+  READ_MS = 300000, // allows the leader to make an image of a file before it sends the first part
   RETRY_MS = 1000,
   NO_SPACE_RETRY_MS = 30000, // unless space is freed; the set's data may have shrunk
   AGAIN_MS = 200,
-  PATIENCE_MS = 60000, // with a source that does not answer; it keeps the copy for as long
+  PATIENCE_MS = 60000, // how long a silent source is retried; the source keeps the session for the same time
   PROGRESS_MS = 5000,
   SHOWN_ERROR = 200,
 };
@@ -35,21 +35,21 @@ enum phase { IDLE, COPYING, INSTALLING, SWITCHING };
 
 struct sync_file {
   const char *name;
-  int64_t bytes; // as the leader said; its size once it is copied
+  int64_t bytes; // the size that the leader has reported
 };
 
 struct initial_sync {
   enum phase phase;
-  struct operation *op; // the fiber's, NULL = none runs
-  uint64_t generation;  // that counts
+  struct operation *op; // the operation of the running fiber, or NULL
+  uint64_t generation;  // the current generation of the data directory
   bool behind;          // a leader sent a snapshot, and nothing was applied since
-  uint64_t behind_at;   // what was applied then
-  uint64_t source;      // that leader
+  uint64_t behind_at;   // the applied index at that time
+  uint64_t source;      // the Raft id of that leader
   char *host;
   int64_t retry_at;
   int64_t lacked_bytes; // the free space that the last attempt needed and did not have; otherwise 0
-  bool joining;         // was added to the set, and has not had all of its data yet
-  uint64_t join_target; // applied up to here it has; 0 = not known yet
+  bool joining;         // the member was added to the set, and does not have all of its data yet
+  uint64_t join_target; // a joining member has all data when it has applied this index; 0 = not known yet
 
   // The attempt.
   struct arena *arena;
@@ -90,8 +90,8 @@ void initial_sync_free(struct initial_sync *s) {
 
 // --- calls to the leader ---
 
-// A broken connection does not end a copy: each request may be repeated. Whether its source is still the leader is
-// looked at elsewhere.
+// Sends a request to the source, and repeats it after a broken connection, which every request allows.
+// initial_sync_leader_changed() ends the attempt if the source is no longer the leader.
 static bool ask(struct operation *op, struct repl *r, bson_t *body, int64_t timeout_ms, const bson_t **reply,
                 struct error *err) {
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = timeout_ms};
@@ -186,7 +186,7 @@ static bool end(struct operation *op, struct repl *r, struct error *err) {
 
 // --- files ---
 
-struct pool_job { // what blocks
+struct pool_job { // the arguments and the result of a blocking file operation in the thread pool
   struct repl *r;
   const struct sync_file *file;
   int fd;
@@ -264,7 +264,7 @@ static void tell_progress(struct initial_sync *s) {
            (int64_t)s->n_files);
 }
 
-// The next part of a file. *more: there is another one.
+// Copies the next part of a file, and sets *more if another part follows.
 static bool copy_part(struct operation *op, struct repl *r, struct pool_job *j, size_t i, bool *more,
                       struct error *err) {
   bson_t body = BSON_INITIALIZER;
@@ -320,8 +320,8 @@ static bool copy_all(struct operation *op, struct repl *r, struct error *err) {
 
 // --- the switch ---
 
-// Gives consensus the snapshot. Without a wait from the last check on: nothing is being applied, and the leader is the
-// one that the copy is of.
+// Passes the snapshot to Raft. Nothing yields after the last checks, so no entry is being applied at that moment, and
+// the source of the copy is still the leader.
 static bool install(struct operation *op, struct repl *r, struct error *err) {
   struct initial_sync *s = r->sync;
   for (int64_t begun = loop_now_ms(op->loop);
@@ -359,7 +359,8 @@ void initial_sync_durable(struct repl *r) {
   event_signal(&r->progressed);
 }
 
-// The log is replaced, so the store has to be, whatever happens. false: killed before.
+// Switches the store to the new generation, which must happen because the log has been replaced. Returns false if the
+// fiber is killed first.
 static bool exchange(struct operation *op, struct repl *r) {
   struct initial_sync *s = r->sync;
   struct error err;
@@ -421,7 +422,7 @@ static void sync_fiber(struct operation *op, void *arg) {
   struct initial_sync *s = r->sync;
   struct error err = {0};
   if (s->phase == COPYING && !attempt(op, r, &err)) attempt_failed(op, r, &err);
-  bool again = s->phase != IDLE && !exchange(op, r); // killed
+  bool again = s->phase != IDLE && !exchange(op, r); // exchange() fails only if this fiber is killed
   s->op = NULL;
   if (again && !r->shutdown.stopping) {
     start_fiber(r);
@@ -478,7 +479,7 @@ void initial_sync_forget_target(struct repl *r) {
   r->sync->join_target = 0;
 }
 
-// The first that a leader says tells a member that was added how much there is.
+// A new member takes the commit index of the first append that it receives as the index that it has to reach.
 void initial_sync_heard(struct repl *r, const struct consensus_message *m) {
   struct initial_sync *s = r->sync;
   if (s->joining && !s->join_target && m->kind == RAFT_MSG_APPEND) s->join_target = m->commit ? m->commit : 1;

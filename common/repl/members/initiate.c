@@ -1,5 +1,5 @@
-// A new set: checks the configuration, finds this member in it, writes the log's first entry (the members, all voters
-// at once), and begins to take part.
+// Initiates a new set. It validates the configuration, finds this member in it, writes the log's first entry and starts
+// Raft. That entry lists the members, and it makes all voters count at once.
 //
 // The configuration is kept beside the log until the first primary has written it as a document, so that a crash in
 // between loses nothing.
@@ -24,8 +24,9 @@ static void default_config(const struct repl *r, bson_t *out) {
   BCON_APPEND(out, "members", "[", "{", "_id", BCON_INT32(0), "host", BCON_UTF8(r->self), "}", "]");
 }
 
-// Asks every member who it is: all have to answer, none may be in a set. Fills in the members and the host that is this
-// one. Of two that found a set at the same moment the later one to begin hears of the other: `initiating` is said too.
+// Queries the identity of every member. All must reply, and none may be in a set. Fills in the members and this
+// member's host. A member also reports that it is initiated while replSetInitiate is running, so the later of two
+// concurrent initiations notices the earlier one.
 static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, struct members *members,
                     const char **self, struct error *err) {
   struct config_walk walk = {0};
@@ -47,7 +48,8 @@ static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, 
   return false;
 }
 
-// first: the log's first entry, the members; NULL for one that is added to a set and gets everything from its leader.
+// Stores this member's identity and configuration, and joins the set. `first` is the log's first entry, which lists the
+// founding members. It is NULL for a member that is added later, which receives the whole log from its leader.
 static bool begin_set(struct operation *op, struct repl *r, const char *self, const bson_t *config, struct entry *first,
                       struct error *err) {
   char *copy = string_new("%s", self);
@@ -135,7 +137,7 @@ bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, st
     return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
                      "Configuration used to initiate a replica set must  have version 1, but found %lld",
                      (long long)doc_i64(config, "version", 1));
-  r->members.initiating = true; // asking others yields
+  r->members.initiating = true; // Exclude other initiations, because the queries of the members yield.
   ok = r->consensus || r->script_data ? convert_standalone(op, r, config, err) : found_set(op, r, config, err);
   r->members.initiating = false;
   if (ok) log_info("REPL", "New replica set initiated", "config:b", config);
@@ -150,7 +152,7 @@ bool repl_initiate_alone(struct operation *op, struct repl *r, const char *host,
   return repl_initiate(op, r, NULL, err);
 }
 
-// --- being told ---
+// --- joining at another member's request ---
 
 bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, struct error *err) {
   const char *set = doc_str(body, "set", ""), *self = doc_str(body, "self", "");

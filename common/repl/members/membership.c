@@ -1,5 +1,5 @@
-// The members of a set of several: telling those that do not know yet that they are in it, and bringing raft's list of
-// members to what the configuration document says, one change at a time (the rules are consensus_members.c's).
+// Maintains the membership of a set. It informs the members that do not know yet that they are in the set, and it makes
+// Raft's member list match the configuration document, one change at a time. consensus_members.c states the rules.
 //
 // A new voter gets its vote only when it has caught up. The reconfiguration waits up to five seconds for that, unless the
 // member is down or needs more than LONG_SYNC_BYTES of data.
@@ -17,15 +17,16 @@ enum {
   STEP_MS = 250,
   TELL_MS = 2000,
   ADD_MS = 1000,              // between two tries to reach members that are to be added
-  SILENT_MS = 3000,           // a member that was not heard of for so long is asked who it is
+  SILENT_MS = 3000,           // after a silence of this length, the identity of a member is queried
   LAGGING_MS = 3000,          // the longest wait for a member to apply its removal
-  FOUNDING_STEPS = 8,         // for so long a founder stands before all others
+  FOUNDING_STEPS = 8,         // for this many steps, the founder keeps its short election timeout
   LONG_SYNC_BYTES = 16 << 20, // a reconfiguration does not wait for a member that needs more data
 };
 
-// --- telling ---
+// --- informing members ---
 
-// The first entry of the log, while it is there: a founding member needs it, one that is added later does not.
+// Returns a reference to the first entry of the log, or NULL if it has been removed. A founding member needs that
+// entry, but a member that is added later does not.
 static struct entry *founding_entry(struct operation *op, struct repl *r) {
   struct entry *e = raft_log_get(r->log, 1);
   if (e) return entry_ref(e);
@@ -34,7 +35,8 @@ static struct entry *founding_entry(struct operation *op, struct repl *r) {
 
 bool membership_tell(struct operation *op, struct repl *r, const char *host, uint64_t id, struct error *err) {
   if (!r->config) return error_set(err, ERR_NotYetInitialized, "there is no configuration yet");
-  struct entry *first = founding_entry(op, r); // NULL: too long ago; the member gets what was from its leader
+  // If the entry has been removed, the member gets the set's data from its leader.
+  struct entry *first = founding_entry(op, r);
   // A configuration may have been forced while the entry was read.
   const char *moved = addresses_find(r->config, id);
   if (addresses_are_withheld(r, host) || (moved && strcmp(moved, host) != 0)) {
@@ -66,8 +68,9 @@ static bool is_silent(const struct repl *r, uint64_t id, int64_t ms) {
   return heard < 0 || loop_now_ms(r->loop) - heard >= ms;
 }
 
-// Members that were never heard of may not know that they are in the set: a crash of whoever founded it, or of them.
-// Nor may silent ones know that it has gone on by force, or that members have moved. Each is tried, though one before it may be down.
+// Sends the configuration to the members that may lack it. A member that has never sent a message may not know that it
+// is in the set, because it or the founder may have crashed. A silent member may not know of a forced reconfiguration
+// or of new addresses. Every such member is tried, even if an earlier one is down.
 static void tell_silent(struct operation *op, struct repl *r) {
   bool moved = addresses_have_moved(r->config), unwritten = moved && config_is_unwritten(r, config_load(r, op->arena));
   // If this member has taken the configuration from a delayed entry, only its own data lacks it.
@@ -84,7 +87,8 @@ static void tell_silent(struct operation *op, struct repl *r) {
     if (r->forced.has_former && r->role.leading) survivors_tell(op, r, host, id);
     if (uninformed && !membership_tell(op, r, host, id, &err))
       log_debug("REPL", "A member does not answer yet", "host:s error:e", host, &err);
-    m = consensus_members(r->consensus); // may be others now: whom this round misses is told in the next
+    // The list may have changed during the calls. The next round reaches any member that this one skips.
+    m = consensus_members(r->consensus);
     // This fiber also sends the reports. After several timeouts in a row, their absence would look like a lost link.
     if (loop_now_ms(r->loop) - began_ms >= TELL_MS / 2 && !r->shutdown.stopping) {
       transport_keep(r->transport, m);
@@ -95,7 +99,8 @@ static void tell_silent(struct operation *op, struct repl *r) {
 
 // --- changing ---
 
-// The present members with one of them in another role (or without it: remove). Returns false if Raft rejects the change.
+// Proposes to give one member another role, or to remove it if `remove` is set. Returns false if Raft rejects the
+// change.
 static bool change_one(struct repl *r, uint64_t id, bool remove, enum member_role role) {
   const struct members *now = consensus_members(r->consensus);
   struct members next = {0};
@@ -137,8 +142,8 @@ static void add_one(struct operation *op, struct repl *r, const char *host) {
   members_free(&next);
 }
 
-// Members of the configuration that raft does not know yet: each is asked who it is. Beside the other steps, which must
-// not wait for one that does not answer.
+// Queries the identity of each member of the configuration that Raft does not know yet, and adds it. This is a separate
+// fiber, because the other steps must not wait for a member that does not reply.
 static void add_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   uint64_t configuration = r->members.config_index;
@@ -156,8 +161,9 @@ static void add_fiber(struct operation *op, void *arg) {
 
 // --- members whose data directory was emptied ---
 
-// A silent member whose host answers as somebody else: the old one has lost its memory and never comes back. It is
-// removed (so its vote is never cast by the new one), and then added anew like any member.
+// Removes a silent member whose host replies with another identity. That member has lost its data and will never
+// return. Its removal ensures that the new process never casts its vote, and the new process is then added like any
+// other member.
 static void remove_emptied(struct operation *op, struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   int64_t now = loop_now_ms(r->loop);
@@ -171,7 +177,7 @@ static void remove_emptied(struct operation *op, struct repl *r) {
     struct error err;
     uint64_t found;
     bool answered = identity_ask_id(op, r, host, &who, &found, &err);
-    m = consensus_members(r->consensus); // asking took time
+    m = consensus_members(r->consensus); // the list may have changed during the call
     bool emptied = answered && !members_find(m, found);
     if (r->role.leading != term || !consensus_can_change(r->consensus)) return;
     if (!emptied || i >= m->n || m->list[i].id != id) continue;
@@ -181,8 +187,9 @@ static void remove_emptied(struct operation *op, struct repl *r) {
   }
 }
 
-// A new voter has all that a secondary has: until then it would be counted, and could not help. A member that is
-// silent or has a full disk cannot catch up, and waiting for it would block all other changes.
+// Returns true if the member may get its vote. It must be a secondary, because it would otherwise count for the
+// majority without being able to contribute to it. A member that is silent or has a full disk cannot catch up, and
+// waiting for it would block all other changes.
 static bool is_ready(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
   return told && told->state == MEMBER_SECONDARY && !is_silent(r, id, SILENT_MS) &&
@@ -223,14 +230,14 @@ static bool majority_remains(const struct repl *r, const struct members *m, cons
   return 2 * running > voters;
 }
 
-// One step from raft's members to the configuration's: removals and demotions first, then promotions, then additions.
-// false: there is nothing to do.
+// Takes one step from Raft's member list toward the configuration. Removals and demotions come first, then promotions,
+// and then additions. Returns false if there is nothing to do.
 static bool step(struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   struct config_member c;
   const struct member *leaving = next_to_leave(r, m);
   if (leaving && leaving->id == r->id) {
-    standing_hand_over(r); // somebody else removes this one
+    standing_hand_over(r); // A leader cannot remove or demote itself, so its successor does that.
     // Without a transfer, the successor may have to be promoted first.
     if (consensus_transferring(r->consensus)) return true;
   } else if (leaving) {
@@ -321,7 +328,7 @@ static void membership_fiber(struct operation *op, void *arg) {
     if (may && !step(r) && several) remove_emptied(op, r);
     drive_settle(r);
   }
-  if (!r->shutdown.stopping) membership_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) membership_start(r); // Restart the fiber if its operation was killed.
 }
 
 void membership_start(struct repl *r) {

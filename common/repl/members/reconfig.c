@@ -1,4 +1,4 @@
-// replSetReconfig: what a user may change, and when it has been done.
+// Implements replSetReconfig. It checks which changes are allowed, and waits until they are in force.
 #include <raft.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,8 +28,8 @@ static bool check_replaces_no_voter(const struct repl *r, const struct config_me
                    silent->id, before.host, silent->host);
 }
 
-// Whether those members of the new configuration that the set does not have yet can be in it. One that does not answer
-// may: it is added when it does, and has no vote before.
+// Checks that each new member of the configuration can join the set. A member that does not reply is accepted, because
+// it is added only when it replies, and it has no vote until then.
 static bool ask_each(struct operation *op, struct repl *r, const bson_t *config, struct members *known, bool force,
                      struct error *err) {
   struct config_walk walk = {0};
@@ -96,8 +96,8 @@ bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term, c
   return true;
 }
 
-// By force any version is taken, and a much higher one made of it: whoever was away, or is reconfigured by force at the
-// same time, gives way.
+// A forced configuration may have any version, which is then raised by a large random amount. The result supersedes the
+// configuration of a member that was down, and it orders two configurations that are forced at the same time.
 static bool raise_version(const struct repl *r, bson_t *config, struct error *err) {
   int64_t old = doc_i64(r->config, "version", 1), version = doc_i64(config, "version", 1);
   version = (version > old ? version : old) + FORCED_VERSIONS + (int64_t)(random_u64() % FORCED_VERSIONS);
@@ -118,7 +118,8 @@ static bool check_version(const struct repl *r, const bson_t *config, struct err
                    (long long)version, (long long)old, r->set_name);
 }
 
-// A configuration that was read before the set went on by force may come back changed.
+// Replaces the former set id with the current one, because a user may pass an edited copy of a configuration that was
+// read before a forced reconfiguration.
 static void renew_id(const struct repl *r, bson_t *config) {
   bson_oid_t given, own;
   if (r->forced.has_former && config_set_id(config, &given) && bson_oid_equal(&given, &r->forced.former) &&
@@ -187,7 +188,8 @@ static bool prepare_entry(struct operation *op, struct repl *r, bson_t *config, 
   return true;
 }
 
-// From the version that is compared to the one that is written nobody else may write one: asking takes time.
+// The caller excludes other reconfigurations, because this function yields between the check of the version and the
+// write.
 static bool reconfigure(struct operation *op, struct repl *r, const bson_t *given, bool force, struct error *err) {
   bson_t *config = arena_bson(op->arena);
   if (!config_normalize(r, op->arena, given, repl_term(r), config, err)) return false;
@@ -206,7 +208,7 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
   }
   INVARIANT(force || is_primary);
   if (!is_primary && !survivors_force(op, r, given, config, &is_primary, err)) return false;
-  uint64_t term = r->role.leading; // 0: another member has done it
+  uint64_t term = r->role.leading; // 0 if another member has carried out the command
   struct members joining __attribute__((cleanup(members_free))) = {0};
   if (is_primary && moved == MOVE_NONE && !ask_new(op, r, config, &moves, force, &joining, err))
     return error_prefix(err, "a new member cannot be added");
@@ -226,7 +228,7 @@ bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *given, bo
                      "Cannot run replSetReconfig because the node is currently updating its configuration");
   r->members.reconfiguring = true;
   bool ok = reconfigure(op, r, given, force, err);
-  // By force, on a primary that has just lost its majority: it did not know yet.
+  // Repeat a forced command that has failed because this primary had lost its majority without knowing it yet.
   if (!ok && force && error_is_not_primary(err->code) && !r->shutdown.stopping && op_check(op, NULL)) {
     *err = (struct error){0};
     ok = reconfigure(op, r, given, true, err);

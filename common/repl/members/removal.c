@@ -1,8 +1,9 @@
-// Learning that the set goes on without this member. Raft sends nothing to a member that was removed; one that was away
-// then would serve what it has for ever. And members that were given up by force (force_reconfig.c) may be a majority of
-// what they know: they must not go on as if nothing had happened.
+// Lets a member learn that the set has continued without it. Raft sends nothing to a removed member, so a member that
+// was down during its removal would serve its old data forever. The members that a forced reconfiguration has excluded
+// (force_reconfig.c) may also form a majority of their old configuration, and they must not continue as a second set.
 //
-// So a member asks all others once before it stands for election, and those that are silent now and again.
+// A member therefore queries all others once before it stands for election, and it queries the silent ones
+// periodically.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -13,10 +14,10 @@
 #include "common/repl/consensus/transport.h"
 
 enum {
-  FIRST_MS = 1000, // for all answers before the first election
+  FIRST_MS = 1000, // the timeout of the queries before the first election
   LOOK_MS = 2000,
   ASK_MS = 2000,
-  FORGOTTEN_MS = 5000, // nothing was heard for so long
+  FORGOTTEN_MS = 5000, // a member is queried after a silence of this length
 };
 
 static bool ask(struct operation *op, struct repl *r, const char *host, const char *command, int64_t ms,
@@ -89,7 +90,8 @@ static bool is_silent(const struct repl *r, const char *host) {
   return loop_now_ms(r->loop) - (heard < 0 ? r->started_ms : heard) >= FORGOTTEN_MS;
 }
 
-// Raft has sent nothing to this member for long: there is no leader, it is cut off, or it is in the set no more.
+// Returns true if no leader has sent anything to this member for long. Either there is no leader, or this member is cut
+// off or has been removed.
 static bool is_left_alone(const struct repl *r) {
   int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
   return !r->role.leading && loop_now_ms(r->loop) - since >= FORGOTTEN_MS;
@@ -111,7 +113,7 @@ static void removal_fiber(struct operation *op, void *arg) {
     const char *host = o.n ? o.hosts[turn % o.n] : NULL;
     if (host && (is_left_alone(r) || is_silent(r, host))) look(op, r, host, ASK_MS);
   }
-  if (!r->shutdown.stopping) removal_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) removal_start(r); // Restart the fiber if its operation was killed.
 }
 
 void removal_start(struct repl *r) {

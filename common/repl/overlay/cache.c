@@ -18,7 +18,7 @@ struct overlay {
   struct view *view;
   struct map *sessions; // lsid -> the newest txnNumber, as an int64_t
   struct map *records;  // struct record_key -> struct overlay_record
-  size_t applied_bytes; // of its entries that the store has too
+  size_t applied_bytes; // the size of its entries that the store has also applied
 };
 
 struct record_key {

@@ -1,7 +1,7 @@
-// The lock table. A lock exists while somebody holds it or waits for it.
+// The lock table. A lock exists only while it has an owner or a waiter.
 //
-// An insert takes a lock for each document, so a lock is one allocation in a hash table of its own: it has room for the
-// hold that it is made for.
+// An insert takes a lock for each document, so locks must be cheap. They have their own hash table, and each lock is a
+// single allocation that includes the space for its first hold.
 #include "common/repl/writes/locks.h"
 
 #include <stdlib.h>
@@ -32,16 +32,16 @@ struct lock {
   struct lock *next; // in its slot
   uint64_t hash;
   struct hold *holds;
-  struct hold first; // room for one of them
+  struct hold first; // the space for one hold, which saves an allocation
   bool first_used;
   bool intent_is_patient;
-  uint64_t intent; // the writer that waits to have it alone, 0 = none
+  uint64_t intent; // the writer that is waiting for exclusive access, or 0
   uint32_t waiters;
   uint32_t published; // the number of holds of published owners, which are not in `holds`
   struct event freed;
   uint8_t kind;
   size_t key_len;
-  uint8_t key[]; // what is locked
+  uint8_t key[]; // identifies the locked resource
 };
 
 void lock_table_init(struct lock_table *t) {
@@ -161,7 +161,7 @@ static void hold_unlink(const struct hold *h) {
   if (h->next_of_lock) h->next_of_lock->back_of_lock = h->back_of_lock;
 }
 
-// Whether a hold of another owner stands in the way of `mode` for this writer.
+// Returns true if the hold of another owner allows this writer to take the lock in `mode`.
 static bool compatible(const struct hold *h, uint64_t writer, enum lock_mode mode) {
   if (h->owner->ended || (h->mode == LOCK_SHARED && mode == LOCK_SHARED)) return true;
   return h->owner->writer == writer && h->mode == LOCK_OWN && mode == LOCK_OWN;
@@ -187,7 +187,7 @@ static bool continues(const struct hold *h, const struct lock_owner *o) {
   return may_repeat(h->lock, o) && h->owner->writer == o->writer && !h->lock->waiters;
 }
 
-// *own: the hold that this owner has already.
+// Returns true if the owner can have the lock in `mode`. Sets *own to the owner's existing hold, or to NULL.
 static bool grantable(const struct lock *l, const struct lock_owner *o, enum lock_mode mode, struct hold **own) {
   uint64_t writer = o->writer;
   bool by_writer = false;
@@ -238,7 +238,8 @@ void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most) 
     else
       hold_unlink(h);
     hold_free(l, h);
-    event_signal(&l->freed); // only marks fibers: none runs before all is released
+    // This only marks the waiters as ready, so none of them runs before all these locks are released.
+    event_signal(&l->freed);
     drop_unused(t, l);
     breath_tick();
   }

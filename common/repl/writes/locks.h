@@ -1,9 +1,9 @@
-// The primary's lock table: who is about to change what.
+// The primary's lock table, which records the data that each pending write is about to change.
 //
-// A lock is held by an owner, which is a proposal: from the read that it is based on to the apply, or the failure, of
-// its entry. Nobody waits with a lock that is not proposed (write.h), so a lock is always freed by the log alone: no
-// deadlock. The locks of a transaction are held from statement to statement; it never waits for one (but for a
-// namespace, and not for long), so that it always comes to its end.
+// The owner of a lock is a proposal. It holds the lock from the read on which its change is based until its entry is
+// applied or fails. A write proposes its changes before it waits (write.h), so the release of a lock depends only on
+// the log, and no deadlock is possible. A transaction keeps its locks between statements. It waits only for a namespace
+// lock, and only briefly, so it can always finish.
 #ifndef SHARDLET_REPL_LOCKS_H
 #define SHARDLET_REPL_LOCKS_H
 
@@ -13,8 +13,9 @@ enum lock_kind { LOCK_DOCUMENT = 'd', LOCK_UNIQUE = 'u', LOCK_SESSION = 's', LOC
 
 enum lock_mode {
   LOCK_SHARED,
-  LOCK_EXCLUSIVE, // nobody else, not even an earlier proposal of the same writer: what it does is not readable yet
-  LOCK_OWN,       // other proposals of the same writer may have it as well
+  // Excludes all other owners, even an earlier proposal of the same writer, whose changes cannot be read yet.
+  LOCK_EXCLUSIVE,
+  LOCK_OWN, // other proposals of the same writer may have it as well
 };
 
 struct hold;
@@ -24,14 +25,14 @@ struct hold_range {
 };
 
 struct lock_owner {
-  uint64_t writer; // proposals of one write have the same
+  uint64_t writer; // identifies the write, so it is the same for all of its proposals
   uint64_t mark;   // holds with lower numbers belong to earlier statements, whose changes are not applied
   struct hold *holds;
   // These are a txnNumber plus 1, or 0. A request for a session ignores a hold whose `given_up` is below its `supersedes`.
   uint64_t given_up, supersedes;
-  bool held;      // of a transaction, which nobody may ever go on with
-  bool unwanted;  // somebody has waited too long for what it has
-  bool ended;     // its term has ended, and its remaining holds keep nobody out
+  bool held;      // the owner is a transaction, which its client may never continue
+  bool unwanted;  // another write has waited too long for one of its locks
+  bool ended;     // its term has ended, so its remaining holds block no other owner
   bool published; // see lock_publish()
   bool passes;    // it ignores the holds of published owners, except on namespaces
   bool reads_own; // it shares the documents and keys of its writer's earlier statements (own_view.h)
@@ -40,23 +41,23 @@ struct lock_owner {
   int64_t sealed_ms; // monotonic
 };
 
-struct lock; // one thing that is locked or waited for
+struct lock; // a resource that is locked or waited for
 
 struct lock_table {
-  struct lock **slots; // by hash, a power of two of them; each a list
+  struct lock **slots; // the hash table's chains, whose number is a power of two
   size_t n_slots, n;
-  uint64_t next_hold; // number of the next hold: they are numbered as they are taken
+  uint64_t next_hold; // the number of the next hold; holds are numbered in the order in which they are taken
 };
 
 void lock_table_init(struct lock_table *t);
 void lock_table_free(struct lock_table *t);
 
-// Takes a lock, or finds that the owner has it already. false: somebody else has it. *lock is set in both cases. An
-// exclusive request for a namespace that is refused keeps new shared ones out until it is taken or lock_forget() is
-// called.
+// Takes a lock. Returns true if the owner gets it or already has it, and false if another owner holds it. Sets *lock in
+// both cases. A refused exclusive request for a namespace blocks new shared requests until it succeeds or lock_forget()
+// is called.
 bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, const void *key, size_t len,
                enum lock_mode mode, struct lock **lock);
-void lock_release_all(struct lock_table *t, struct lock_owner *o); // wakes who waits
+void lock_release_all(struct lock_table *t, struct lock_owner *o); // Also wakes the waiters.
 void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
 // Prepares `to` to continue the write of `from`, whose entry is full. The holds from `from->mark` on move to `to`. Of the
 // earlier holds, both owners keep those on sessions, namespaces and names, and those that a later statement has
@@ -68,12 +69,13 @@ void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_ow
 // does not depend on their number.
 void lock_publish(struct lock_owner *o);
 
-// --- waiting for one that was refused ---
-struct lock *lock_ref(struct lock *l); // it stays valid until lock_forget()
+// --- waiting for a lock that was refused ---
+struct lock *lock_ref(struct lock *l); // Keeps the lock's struct valid until lock_forget().
 void lock_forget(struct lock_table *t, struct lock *l, uint64_t writer);
-bool lock_intended(const struct lock *l, uint64_t writer); // whether this writer keeps others out of it
-// Waits until lock_take() would succeed for this writer. ms >= 0: no longer than that, then false without an error
-// (*timed_out).
+// Returns true if this writer's exclusive request is blocking new requests.
+bool lock_intended(const struct lock *l, uint64_t writer);
+// Waits until lock_take() would succeed for this writer. Unless `ms` is negative, it gives up after that time, sets
+// *timed_out and returns false without an error.
 bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
                struct error *err);
 // Works like lock_wait() for an owner with the writer and the flags of `o`.
@@ -88,9 +90,10 @@ void lock_each(const struct lock_owner *o,
                void (*fn)(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len),
                void *ctx);
 #define LOCK_HOLDER_TRANSACTION "an open or prepared transaction" // for the names of waits
-bool lock_is_held(const struct lock *l);                          // a transaction has it
-void lock_unwanted(struct lock *l);                               // those that have it are to end
-// Who keeps others out of a namespace lets them in for a while, and keeps them out again.
+bool lock_is_held(const struct lock *l);                          // Returns true if a transaction holds the lock.
+void lock_unwanted(struct lock *l); // Marks the lock's owners as unwanted, so that their transactions abort.
+// lock_step_back() lets new requests pass a writer that waits for an exclusive namespace lock, and lock_intend() blocks
+// them again.
 void lock_step_back(struct lock *l, uint64_t writer);
 void lock_intend(struct lock *l, uint64_t writer);
 // Marks a transaction that is preparing or committing (redirects.h).

@@ -1,4 +1,4 @@
-// Proposals on their way through the log.
+// Tracks proposals from their submission until they are applied or lost. See proposal.h.
 #include "common/repl/writes/proposal.h"
 
 #include <stdlib.h>

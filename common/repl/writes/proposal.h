@@ -1,5 +1,5 @@
-// Proposals: entries that the primary has given to consensus and that are not applied yet, with the locks that they
-// hold.
+// Proposals, which are the entries that the primary has passed to Raft and has not applied yet, together with their
+// locks.
 #ifndef SHARDLET_REPL_PROPOSAL_H
 #define SHARDLET_REPL_PROPOSAL_H
 
@@ -14,11 +14,11 @@ enum proposal_state {
   PROPOSAL_REFUSED,  // was deferred, and the term ended: it is in no log
   PROPOSAL_SENT,
   PROPOSAL_APPLIED,
-  PROPOSAL_LOST, // leadership was lost, or the process ends: it may be applied one day or never
+  PROPOSAL_LOST, // the leadership or the process has ended, and the entry may or may not be applied later
 };
 
 struct proposal {
-  uint32_t refs; // of the write, and of the queue while it is sent
+  uint32_t refs; // one for the write, and one for the queue that contains the proposal
   enum proposal_state state;
   int32_t lost_code;
   uint64_t index, ts;  // the index of a deferred proposal is the one that it will get
@@ -45,7 +45,7 @@ struct proposals {
   struct proposal *deferred, **deferred_end; // in the order of their timestamps
   uint64_t next_deferred;                    // the index of the next deferred proposal; 0 = proposals are not deferred
   size_t bytes;                              // of sent and deferred proposals
-  struct event room;                         // some were applied
+  struct event room;                         // signalled when proposals have left the queue
   uint64_t unawaited_ts; // of the newest proposal that was pending when its write stopped waiting (unawaited.h)
   uint64_t hidden_ts;    // of the newest such proposal that is not publishable
   // The link to the first sent proposal that the overlay has not examined, and the time of the last one that it has.
@@ -53,12 +53,12 @@ struct proposals {
   uint64_t examined_ts;
   struct lock_table locks;
   struct redirects redirects;
-  uint64_t writers, entries; // numbers for writes, and for what they fill
-  int64_t patience_ms;       // then transactions have to end that keep somebody from a namespace
-  uint64_t term;             // in which statements are evaluated and entries proposed; 0 = not here, not now
-  int32_t refusal;           // why not: ERR_NotWritablePrimary or ERR_ShutdownInProgress
+  uint64_t writers, entries; // counters that number the writes and their entries
+  int64_t patience_ms;       // after this wait for a namespace lock, the transactions that hold it must abort
+  uint64_t term;             // the term in which statements are evaluated and proposed; 0 = writes are refused
+  int32_t refusal;           // the error for refused writes: ERR_NotWritablePrimary or ERR_ShutdownInProgress
   struct cluster_clock *clock;
-  uint64_t (*submit)(void *ctx, struct entry *e); // its index; 0 = refused
+  uint64_t (*submit)(void *ctx, struct entry *e); // returns the entry's index, or 0 if Raft refuses it
   // Releasing millions of locks takes seconds, and a change of role cannot pause. Proposals that end outside a term with
   // many locks therefore wait here, and start_release() starts a fiber that calls proposals_release_ended().
   struct proposal *ended;
@@ -71,7 +71,8 @@ void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t 
 void proposals_free(struct proposals *ps);
 
 struct proposal *proposal_new(uint64_t writer);
-void proposal_unref(struct proposals *ps, struct proposal *p); // an open one lets its locks go
+// Dropping the last reference releases the locks of an open proposal.
+void proposal_unref(struct proposals *ps, struct proposal *p);
 
 // Raft accepts no entries while it transfers leadership, and the transfer may fail. A failed transfer must not look like
 // the end of the term, so proposals are deferred meanwhile and keep their order and their locks. `last` is the index of
@@ -80,8 +81,8 @@ void proposals_defer(struct proposals *ps, uint64_t last);
 // Submits the deferred proposals after a failed transfer. Returns whether none is left.
 bool proposals_resume(struct proposals *ps);
 
-// Sends or defers `doc` as the proposal's entry. false: refused, nothing of it was or will be written; its locks are
-// free.
+// Sends or defers `doc` as the proposal's entry. Returns false if Raft refuses it. In that case no part of it is ever
+// written, and its locks are released.
 bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts);
 // Like proposal_send(), but takes a reference to an existing entry instead of copying a document.
 bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts);

@@ -1,4 +1,4 @@
-// Waiting for what is applied: barriers, roll calls and times.
+// Waits for barriers, for roll calls, and for the application of entries up to a cluster time.
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
@@ -42,7 +42,8 @@ static void finish_barrier(struct repl *r) {
   r->barriers.finished = r->barriers.begun;
 }
 
-// Only an entry ends the doubt after a stall, follows deferred proposals, and releases published writes to an arbiter.
+// Returns true if a roll call can replace the barrier. An entry is needed to confirm the leadership after a stall, to
+// follow deferred proposals, and to release published writes to an arbiter.
 static bool may_call_roll(const struct repl *r) {
   return repl_is_primary(r) && !r->proposals.next_deferred && !consensus_members_pending(r->consensus) &&
          overlay_is_current(r, NULL) && transport_can_call_roll(r->transport, consensus_members(r->consensus));
@@ -119,7 +120,8 @@ uint64_t waits_last_time_after(const struct repl *r, uint64_t index) {
   return 0;
 }
 
-// A secondary's primary may be idle and never get to a time that another set gave out: it is told of it.
+// Asks the primary to advance its log to `ts`. An idle primary might otherwise never reach a time that another replica
+// set has assigned.
 static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int64_t timeout_ms) {
   const char *primary = status_primary(r);
   if (!primary || !r->remotes) return;
@@ -172,11 +174,13 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
 bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
   if (!repl_is_primary(r)) return not_primary(r, err);
   if (!repl_wait_applied(op, r, ts, err)) return false;
-  consensus_announce_commit(r->consensus, drive_now()); // the member that asks has the entry
+  // The member that has asked already has the entry, and needs only its commit.
+  consensus_announce_commit(r->consensus, drive_now());
   return true;
 }
 
-// A secondary hears of a commit with the next entry, else only with the next heartbeat. 0: nothing is to be asked.
+// Returns the time for which a secondary should request a commit from its primary, or 0 if there is none. Without the
+// request, it would learn of the commit only with the next entry or heartbeat.
 static uint64_t time_to_ask_for(const struct repl *r) {
   uint64_t ts = r->consensus && !r->role.leading ? waits_last_time_after(r, consensus_commit(r->consensus)) : 0;
   return ts > r->apply.asked_for ? ts : 0;

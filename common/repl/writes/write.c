@@ -1,8 +1,8 @@
-// A write: the statements of one fiber, evaluated under locks and turned into entries.
+// Collects the changes of one fiber's statements, which are evaluated under locks, and turns them into entries.
 //
-// The open proposal collects locks and changes until the entry is full, is waited for, or is committed. Each statement
-// asks for the list of changes once, after it has its locks: the locks taken since the last such call go with these
-// changes when the entry is full and a new one begins.
+// The open proposal collects locks and changes until its entry is full, or until the write waits or commits. Each
+// statement requests the list of changes once, after it has taken its locks. If a new entry begins at that point, the
+// locks that were taken since the previous request move to the new entry, together with the statement's changes.
 #include "common/repl/writes/write.h"
 
 #include <string.h>
@@ -32,11 +32,15 @@
 enum {
   BEHIND_MS = 5,
   STALL_PERIOD_MS = 50,
-  HELD_WAIT_MS = 1000, // of a transaction for a namespace: who has it may wait for the transaction, over other shards
-  ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
-  LOCK_BYTES = 144,    // the memory of a lock, without its key
-  NAME_BYTES = 256,    // local.oplog.rs repeats the namespace, which can be this long, in every operation
-  PAUSED_RELEASE_BYTES = 1 << 20, // of locks
+  // How long a transaction waits for a namespace lock. The holder may itself be waiting for the transaction, through
+  // other shards.
+  HELD_WAIT_MS = 1000,
+  // A writer that waits for an exclusive namespace lock blocks new requests for this long at a time while transactions
+  // hold it.
+  ALONE_MS = 500,
+  LOCK_BYTES = 144,               // the memory of a lock, without its key
+  NAME_BYTES = 256,               // local.oplog.rs repeats the namespace, which can be this long, in every operation
+  PAUSED_RELEASE_BYTES = 1 << 20, // a write with this much memory in locks pauses while it releases them
 };
 
 static bool is_pending(const struct proposal *p) {
@@ -116,7 +120,7 @@ struct write *write_begin_held(struct arena *a, struct repl *r) {
   struct write *w = new_write(a, r);
   w->held = w->atomic = true;
   w->begun_at = r->apply.index;
-  open_proposal(w); // which says in what term
+  open_proposal(w); // this records the term in which the transaction began
   return w;
 }
 
@@ -151,8 +155,9 @@ uint64_t write_entry(struct write *w) {
 bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode) {
   struct lock *lock;
   if (!w->failed && !w->ps->term) w->failed = w->ps->refusal;
-  if (!w->failed && w->held && w->term != w->ps->term) w->failed = ERR_NotWritablePrimary; // its locks may be another's
-  if (w->failed) return false;                                                             // write_wait() says why
+  // The transaction began in an earlier term, so other writes may have taken its locks since.
+  if (!w->failed && w->held && w->term != w->ps->term) w->failed = ERR_NotWritablePrimary;
+  if (w->failed) return false; // write_wait() reports the error
   open_proposal(w);
   w->open->owner.passes = w->sees_overlay;
   w->open->owner.reads_own = w->reads_own;
@@ -218,7 +223,7 @@ static void fail_open(struct write *w, int32_t code) {
 static int32_t check_entry(const struct write *w, const bson_t *doc) {
   struct error why;
   if (doc->len > ENTRY_MOST_BYTES) return ERR_BSONObjectTooLarge;
-  // invariant: what was not found was not there
+  // Reject the entry if a file could not be read, because a statement may then have missed a document that exists.
   if (!store_all_read(w->repl->store, w->unread, &why) || !store_can_apply(w->repl->store, doc, &why)) return why.code;
   return 0;
 }
@@ -305,7 +310,8 @@ static void continue_in_new_entry(struct write *w) {
   send_open(w);
   if (w->failed) {
     proposal_unref(w->ps, next);
-    next = proposal_new(w->writer); // takes what is still evaluated; never sent
+    // This proposal collects the remaining changes of the failed write, and it is never sent.
+    next = proposal_new(w->writer);
   }
   w->open = next;
   w->entry = ++w->ps->entries;
@@ -328,7 +334,8 @@ struct change_list *write_preceding_changes(struct write *w) {
   bool may_end = !w->atomic && !w->extends && w->list.n;
   if (may_end && w->list.bytes + w->list.stored_bytes >= full) continue_in_new_entry(w);
   w->extends = false;
-  if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
+  // Locks that are taken from now on belong to the next statement.
+  if (!w->held) w->open->owner.mark = w->ps->locks.next_hold;
   return &w->list;
 }
 
@@ -402,7 +409,7 @@ static bool say_failed(struct write *w, struct error *err) {
   int32_t code = w->failed;
   w->failed = 0;
   if (code == ERR_InvalidPath || code == ERR_UserDataInconsistent || code == ERR_NonExistentPath)
-    return store_all_read(w->repl->store, UINT64_MAX, err); // says which file
+    return store_all_read(w->repl->store, UINT64_MAX, err); // the error names the file
   if (code == ERR_BSONObjectTooLarge)
     return error_set(err, code, "the changes that must be committed together exceed %d MiB", ENTRY_MOST_BYTES >> 20);
   return error_set(err, code, code == ERR_ShutdownInProgress ? "this member is shutting down" : "not primary");
@@ -411,7 +418,7 @@ static bool say_failed(struct write *w, struct error *err) {
 bool write_propose(struct write *w, struct error *err) {
   if (w->held) return !w->failed || say_failed(w, err);
   if (!w->failed && w->open && !write_is_empty(w)) send_open(w);
-  drop_open(w); // locks without changes
+  drop_open(w); // releases the locks that have no changes
   return w->failed ? say_failed(w, err) : true;
 }
 
@@ -466,7 +473,8 @@ static bool propose_and_wait(struct operation *op, struct write *w, int64_t limi
                              struct error *err) {
   struct error refusal;
   *proposed = write_propose(w, &refusal);
-  if (!wait_sent(op, w, limit_ms, err)) return false; // unknown outweighs refused
+  // An unknown outcome of an earlier proposal takes precedence over the refusal of the last one.
+  if (!wait_sent(op, w, limit_ms, err)) return false;
   return *proposed || error_set(err, refusal.code, "%s", refusal.message);
 }
 
@@ -486,7 +494,7 @@ static bool await_lock(struct operation *op, const struct write *w, int64_t ms, 
   return lock_wait_as(op, w->refused, &o, w->refused_mode, ms, timed_out, err);
 }
 
-// A transaction waits for nobody's lock, but for a short time for a namespace.
+// Waits briefly for a namespace lock. A transaction never waits for any other lock, because that could deadlock.
 static bool wait_held(struct operation *op, struct write *w, struct error *err) {
   if (!lock_is_namespace(w->refused))
     return error_set(err, ERR_WriteConflict,
@@ -499,15 +507,15 @@ static bool wait_held(struct operation *op, struct write *w, struct error *err) 
              : error_set(err, ERR_LockTimeout, "Unable to acquire the lock of a namespace within %d ms", HELD_WAIT_MS);
 }
 
-// Waits to have a namespace alone. invariant: a transaction that nobody goes on with stops no other writers: they are
-// kept out half of the time only, and in the end it has to go.
+// Waits for an exclusive namespace lock. An abandoned transaction must not stop other writers through this wait. They
+// are therefore blocked only half of the time, and the transaction is eventually aborted.
 static bool wait_alone(struct operation *op, struct write *w, struct error *err) {
   int64_t patience = w->ps->patience_ms;
   for (int64_t waited = 0;;) {
     bool timed_out = false;
     if (lock_wait(op, w->refused, w->writer, w->refused_mode, ALONE_MS, &timed_out, err)) return true;
     if (!timed_out) return false;
-    if (!lock_is_held(w->refused)) continue; // by a transaction
+    if (!lock_is_held(w->refused)) continue; // Keep blocking new requests if no transaction holds the lock.
     if (w->yields)
       return error_set(err, ERR_LockTimeout, "A transaction has the namespace, and did not end within %d ms", ALONE_MS);
     if ((waited += 2 * ALONE_MS) > patience) {

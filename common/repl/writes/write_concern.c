@@ -1,8 +1,8 @@
-// Write concerns: what an acknowledged write has to have reached besides a majority's disks.
+// Waits for write concerns that require more than a Raft commit.
 //
-// Whatever was applied is committed, so w:1 and j hold already. Larger numbers and tags wait for what
-// members report after applying. A named mode (settings.getLastErrorModes of the configuration) is a document {tag: n}:
-// the members that have the write must have at least n different values of that tag.
+// Every applied entry is committed, so w: 1 and j are already satisfied. Larger numbers and tags wait for the reports
+// that members send after applying. A named mode in settings.getLastErrorModes is a document {tag: n}, which requires
+// that the members with the write have at least n distinct values of that tag.
 //
 // majority_write_waits() decides whether "majority" must wait in the same way. The commit quorum of an index build is a
 // wait of the same kind.
@@ -18,9 +18,9 @@
 #include "common/repl/writes/majority_point.h"
 
 struct wanted {
-  bool majority;      // of the voters that are not arbiters
+  bool majority;      // a majority of the voters that are not arbiters
   bool all_voters;    // except arbiters
-  int64_t members;    // 0 = as tagged
+  int64_t members;    // the required number of members; 0 = `tags` decides
   const bson_t *tags; // {tag: n}
   const char *name;   // for messages
 };
@@ -50,7 +50,7 @@ static size_t count_members(const struct repl *r, uint64_t index) {
   return n;
 }
 
-// How many different values of a tag the members have that have the write.
+// Counts the distinct values of a tag among the members that have the write.
 static int64_t count_values(const struct repl *r, const char *tag, uint64_t index) {
   enum { MOST = 50 };
   const char *values[MOST];
@@ -89,7 +89,8 @@ static bool reached(const struct repl *r, const struct wanted *w, uint64_t index
   return true;
 }
 
-// NULL: no such mode. Copied: the configuration may be replaced while somebody waits.
+// Returns the tags of a named mode, or NULL if there is no such mode. The result is a copy, because the configuration
+// may be replaced during the wait.
 static const bson_t *find_mode(struct arena *a, const struct repl *r, const char *name, struct error *err) {
   bson_t settings, modes, tags;
   if (doc_doc(r->config, "settings", &settings) && doc_doc(&settings, "getLastErrorModes", &modes) &&
@@ -99,7 +100,7 @@ static const bson_t *find_mode(struct arena *a, const struct repl *r, const char
                     "No write concern mode named '%s' found in replica set configuration", name);
 }
 
-// What is asked for. *done: it holds for every write that was applied.
+// Parses a write concern. Sets *done if every applied write already satisfies it.
 static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, struct wanted *out, bool *done,
                   struct error *err) {
   bson_iter_t w;

@@ -17,16 +17,17 @@ struct write {
   struct proposals *ps;
   uint64_t writer;
   struct proposal *open;  // NULL = nothing locked or changed since the last one
-  uint64_t term, entry;   // of the open proposal; entry: write_entry()
+  uint64_t term, entry;   // the term and the write_entry() of the open proposal
   uint64_t unread;        // store_unread() when it was opened
   uint64_t checked_in;    // loop_step() of the first write_checked() for the open proposal, or 0
-  struct proposal **sent; // waited for by the next commit
+  struct proposal **sent; // the proposals that the next commit waits for
   size_t n_sent, cap_sent;
   bool atomic, held, yields, patient;
   bool sees_overlay;
   bool reads_own;    // see own_view_enter()
   uint64_t discards; // how often unproposed changes were discarded
-  int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
+  // The error code if an intermediate entry was refused. Nothing more is proposed until a commit has reported it.
+  int32_t failed;
   struct lock *refused; // what write_wait() waits for
   enum lock_mode refused_mode;
   uint64_t session_rank; // the txnNumber of write_lock_retryable() plus 1, or 0
