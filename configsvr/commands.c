@@ -1,4 +1,4 @@
-// The config server's commands, beside those every node has.
+// The config server's own commands, in addition to those of every node.
 #include "configsvr/commands.h"
 
 #include "common/sharding/catalog_client.h"

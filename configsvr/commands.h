@@ -1,5 +1,5 @@
-// The handlers of the config server's commands; each is described where it is defined, and declared to clients in
-// commands.c.
+// The handlers of the config server's commands. Each is described where it is defined, and commands.c lists them in the
+// command table.
 #ifndef SHARDLET_CONFIGSVR_COMMANDS_H
 #define SHARDLET_CONFIGSVR_COMMANDS_H
 

@@ -1,4 +1,4 @@
-// The config server as others see it.
+// See config_server.h.
 #include "configsvr/config_server.h"
 
 #include "common/tools/control/discovery.h"

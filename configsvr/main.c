@@ -1,4 +1,4 @@
-// The config server's process: a node with the catalog's commands, and the balancer's thread beside it.
+// The main program of configsvr. It runs a node with the catalog's commands, and the balancer in a separate thread.
 #include <string.h>
 
 #include "common/net/remote/cluster_id.h"
@@ -28,7 +28,7 @@ static void role_changed(void *ctx, enum member_state state, int64_t term) {
 static bool touches_uuid(void *ctx, const struct change *c) {
   const uint8_t **uuid = ctx;
   if (memcmp(*uuid, c->uuid, 16) != 0) return true;
-  *uuid = NULL; // found
+  *uuid = NULL; // NULL tells the caller that the collection was found
   return false;
 }
 
@@ -45,7 +45,7 @@ static void publish_cluster(void *ctx) {
   cluster_id_set_catalog_empty(!has_shard);
 }
 
-// Whatever changes the settings, command or plain write, wakes the balancer.
+// Wakes the balancer after any change of config.settings, whether by a command or by a direct write.
 static void applied(void *ctx, uint64_t index, const bson_t *entry) {
   struct config_server *cs = ctx;
   publish_cluster(cs);
@@ -92,7 +92,8 @@ static void add_parameters(struct config_server *cs) {
 }
 
 static bool start(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err) {
-  struct config_server *cs = aligned_alloc(128, (sizeof *cs + 127) / 128 * 128); // a node may hold documents
+  // A node may contain a bson_t, which needs this alignment.
+  struct config_server *cs = aligned_alloc(128, (sizeof *cs + 127) / 128 * 128);
   if (!cs) return error_set(err, ERR_ExceededMemoryLimit, "Out of memory");
   memset(cs, 0, sizeof *cs);
   cs->loop = l;
@@ -105,7 +106,8 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
       .hooks = {.ctx = cs, .validate = validate, .server_status = server_status},
       .repl_hooks = {.ctx = cs, .applied = applied, .role_changed = role_changed, .replaced = publish_cluster},
       .daemon = cs};
-  if (!node_start(op, &cs->node, l, &n, err) || !initial_root_start(&cs->node, err)) return false; // the process ends
+  // The process exits, so nothing is freed.
+  if (!node_start(op, &cs->node, l, &n, err) || !initial_root_start(&cs->node, err)) return false;
   cs->balancer = balancer_new(l);
   cs->started = true;
   *state = cs;
@@ -114,7 +116,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   return true;
 }
 
-// Commands and upkeep that use what is about to go away.
+// Returns true for the config server's own commands and its upkeep, which use the state that stop() frees.
 static bool is_ours(void *ctx, const struct operation *op) {
   return op->what && (strncmp(op->what, "_configsvr", 10) == 0 || strcmp(op->what, setup_operation) == 0);
 }
@@ -147,7 +149,7 @@ static void stop(struct operation *op, void *state) {
   if (cs->node.server) server_stop_accepting(cs->node.server);
   end_operations(op, cs);
   struct balancer *b = cs->balancer;
-  cs->balancer = NULL; // whoever still asks for it gets an error
+  cs->balancer = NULL; // later calls to the balancer fail
   balancer_free(op, b);
   shard_sets_free(cs);
   node_stop(op, &cs->node);

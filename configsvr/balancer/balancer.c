@@ -1,4 +1,5 @@
-// The daemon's half of the balancer: sends orders to the thread, keeps what it last reported.
+// The main thread's side of the balancer. It posts orders to the balancer's thread, and keeps that thread's last
+// report.
 #include "configsvr/balancer/balancer.h"
 
 #include <stdlib.h>
@@ -14,9 +15,9 @@ struct balancer {
   struct loop *loop;
   struct balancer_thread *thread;
   struct balancer_report last;
-  uint64_t asked; // number of the last "where are you"
+  uint64_t asked; // the number of the last ORDER_WHERE, which requests a report
   struct event changed;
-  bool drained; // the last message of an ended thread has been handled
+  bool drained; // the thread has exited, and its last message has been handled
 };
 
 static struct balancer_order *order(struct balancer *b, enum balancer_order_kind what) {
@@ -86,11 +87,11 @@ void balancer_free(struct operation *op, struct balancer *b) {
   faults_extend_state(NULL, NULL);
   post(b, order(b, ORDER_QUIT));
   op_run_in_pool(op, join, &b->thread->id);
-  loop_post(b->loop, mark_drained, b); // behind everything the thread has posted
+  loop_post(b->loop, mark_drained, b); // runs after all messages that the thread has posted
   struct error err = {0};
   while (!b->drained && event_wait(op, &b->changed, &err)) {
   }
-  if (!b->drained) return; // shutting down in a hurry: what is still posted needs its memory
+  if (!b->drained) return; // the wait was interrupted, and pending messages still need the memory
   loop_free(b->thread->loop);
   free(b->thread);
   free(b);
@@ -127,7 +128,7 @@ bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct er
   uint64_t number = o->number = ++b->asked;
   post(b, o);
   WAITING(op, work, "{detail}", .detail = "the end of the balancer's round");
-  while (b->last.answered < number) { // ends: the thread answers at its next turn
+  while (b->last.answered < number) { // the thread replies in its next turn, so the wait is short
     if (!event_wait(op, &b->changed, err)) return false;
   }
   uint64_t round = b->last.round;
@@ -148,7 +149,7 @@ bool balancer_ask(struct operation *op, struct balancer *b, const char *ns, stru
   post(b, o);
   while (!q->answered) {
     if (event_wait(op, &b->changed, err)) continue;
-    q->abandoned = true; // whoever brings the answer frees it
+    q->abandoned = true; // take_answer() frees it when the answer arrives
     return false;
   }
   bool ok = q->ok;

@@ -10,7 +10,8 @@
 
 static const char *const settings_namespaces[] = {"config.settings"};
 
-// {_id: id} with fields set; new fields come in lexicographic order, as an upsert with $set would lay them out.
+// Sets fields in the config.settings document with this `id`, and creates the document if necessary. New fields are in
+// lexicographic order, as after an upsert with $set.
 static bool put_setting(struct commit *c, const char *id, const bson_t *set, struct error *err) {
   const bson_t *doc;
   if (!catalog_read_doc(c->cs, c->arena, "config.settings", id, &doc)) {
@@ -43,7 +44,7 @@ bool config_balancer_stop(struct request *r, bson_t *reply, struct error *err) {
   bool on = false;
   struct config_server *cs = config_of(r);
   if (!commit_run(r->op, cs, settings_namespaces, 1, commit_switch, &on, err)) return false;
-  balancer_wake(cs->balancer); // a round that waits for its turn to move looks at the settings again
+  balancer_wake(cs->balancer); // a round that is waiting for the throttle reads the settings again
   return balancer_wait_for_round(r->op, cs->balancer, err);
 }
 
@@ -51,7 +52,7 @@ bool config_balancer_stop(struct request *r, bson_t *reply, struct error *err) {
 bool config_balancer_status(struct request *r, bson_t *reply, struct error *err) {
   struct config_server *cs = config_of(r);
   struct balancer_settings s;
-  struct error unusable; // then the balancer does not work
+  struct error unusable; // with invalid settings, the balancer is off
   bool full = catalog_read_settings(cs, r->op->arena, &s, &unusable) && s.enabled;
   struct balancer_state state = balancer_state(cs->balancer);
   bson_append_utf8(reply, "mode", -1, full ? "full" : "off", -1);

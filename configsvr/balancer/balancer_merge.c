@@ -1,14 +1,14 @@
-// The auto-merger: now and then, neighbouring chunks of a shard that nobody needs apart become one.
+// The auto-merger periodically merges a shard's adjacent chunks if nothing requires them to stay separate.
 //
-// Splitting by migrations leaves many small chunks behind; merged, they cost routers and shards less. Only minor
-// versions change, so nobody has to refresh.
+// Migrations split chunks and so leave many small ones, which cost routers and shards more than a few large ones. A
+// merge changes only minor versions, so it forces no refresh.
 #include "configsvr/balancer/balancer_merge.h"
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 
-enum { MERGES_PER_SHARD_MAX = 20 }; // commands for one collection on one shard in one visit
+enum { MERGES_PER_SHARD_MAX = 20 }; // the most commands for one collection and shard in one pass
 
 static bool merge_on_shard(struct operation *op, struct balancer_term *term, const char *ns, const char *shard,
                            int64_t *merged, struct error *err) {

@@ -4,7 +4,8 @@
 
 #include "configsvr/balancer/balancer_view.h"
 
-bool merge_due(const struct balancer_term *term, const struct balancer_view *v); // autoMergerIntervalSecs have passed
+// Returns true if autoMergerIntervalSecs has passed.
+bool merge_due(const struct balancer_term *term, const struct balancer_view *v);
 bool merge_all(struct operation *op, struct balancer_term *term, const struct balancer_view *v, struct error *err);
 
 #endif

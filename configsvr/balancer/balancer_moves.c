@@ -1,4 +1,4 @@
-// Carrying out what the policy chose: migrations, and what follows from those that failed.
+// Runs the migrations that the policy has chosen, and handles their failures.
 #include "configsvr/balancer/balancer_moves.h"
 
 #include <string.h>
@@ -55,7 +55,7 @@ bool moves_split(struct operation *op, struct balancer_term *term, const struct 
   return view_shard_call(op, term, shard, "admin", body, VIEW_CALL_TIMEOUT_MS, &reply, err);
 }
 
-// One point at which the chunk can be cut; NULL without an error: there is none.
+// Finds one split point of the chunk. Succeeds and sets *key to NULL if there is none.
 static bool find_split_point(struct operation *op, struct balancer_term *term, const struct ordered_move *m,
                              const bson_t **key, struct error *err) {
   const char *ns = m->collection->ns, *dot = strchr(ns, '.');
@@ -77,7 +77,7 @@ static bool find_split_point(struct operation *op, struct balancer_term *term, c
   return true;
 }
 
-// One field of one catalog document, set over the wire as an operator would.
+// Sets a field of one catalog document to true with an ordinary update command, as an administrator would.
 static bool set_field(struct operation *op, struct balancer_term *term, const char *collection, const bson_t *filter,
                       const char *field, struct error *err) {
   bson_t *body = arena_bson(op->arena), updates, one, u, set;
@@ -102,7 +102,7 @@ static bool mark_jumbo(struct operation *op, struct balancer_term *term, const s
   bson_t *filter = ARENA_BCON(op->arena, "uuid", BCON_UUID(m->collection->uuid), "min", BCON_DOCUMENT(m->min), "max",
                               BCON_DOCUMENT(m->max));
   if (!set_field(op, term, "chunks", filter, "jumbo", err)) return false;
-  view_forget(term, m->collection->ns); // the flag comes without a new version
+  view_forget(term, m->collection->ns); // the flag changes no version, so an incremental refresh would miss it
   log_info("BALANCER", "Marking chunk as jumbo", "namespace:s min:b max:b shard:s", m->collection->ns, m->min, m->max,
            m->from);
   return true;

@@ -1,4 +1,4 @@
-// Carrying out what the policy chose. Internal to the balancer's files.
+// Runs the migrations that the policy has chosen. Internal to the balancer's files.
 #ifndef SHARDLET_CONFIGSVR_BALANCER_MOVES_H
 #define SHARDLET_CONFIGSVR_BALANCER_MOVES_H
 
@@ -7,7 +7,7 @@
 struct ordered_move {
   const struct collection_type *collection;
   const char *from, *to;
-  const bson_t *min, *max; // of the chunk
+  const bson_t *min, *max; // the bounds of the chunk
   bool whole;
   int force_jumbo;
   int64_t chunk_bytes;
@@ -17,11 +17,12 @@ struct ordered_move {
   struct error err;
 };
 
-// Orders all of them from their donors, and waits. A chunk that was too big to move is split or marked jumbo; a
-// collection that lost its shard key's index is balanced no more. Returns how many succeeded.
+// Requests all migrations from their donors, waits for them, and returns the number that have succeeded. A chunk that
+// was too large to migrate is split or marked as jumbo. Balancing is disabled for a collection that has lost its shard
+// key index.
 size_t moves_run(struct operation *op, struct balancer_term *term, const struct balancer_view *v,
                  struct ordered_move *list, size_t n);
-// Cuts a chunk at these keys, through the shard that has it.
+// Asks the owning shard to split a chunk at these keys.
 bool moves_split(struct operation *op, struct balancer_term *term, const struct collection_type *coll,
                  const char *shard, const bson_t *min, const bson_t *max, const bson_t *const *keys, size_t n,
                  struct error *err);

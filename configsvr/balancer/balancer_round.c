@@ -37,7 +37,7 @@ struct round {
   size_t retries;                                 // the chosen migrations that have just failed
   bool freed_range;                               // it has ended the delay of orphans that block a drain
   struct obstacles blocks;                        // what blocks a drain until the user acts, which is reported at once
-  struct obstacles obstacles;                     // all others
+  struct obstacles obstacles;                     // all other obstacles
   int64_t began_ms;                               // monotonic time
   int64_t selected_ms, throttled_ms, migrated_ms; // the durations of the three phases
 };
@@ -125,7 +125,7 @@ static bool choose_for_collection(struct round *r, struct collection_view *c, st
 
 // Repeats the migration that has failed longest ago, so that all failed migrations take turns.
 static void retry_for_collection(struct round *r, struct collection_view *c) {
-  struct error ignored; // choose_for_collection() has logged it
+  struct error ignored; // choose_for_collection() has logged the error
   if (!view_open(r->op, r->term, c, &ignored)) return;
   struct policy_input in = blocked_input(r, c);
   size_t n = 0;
@@ -182,7 +182,7 @@ static bool choose_migrations(struct round *r, struct error *err) {
   if (continues && !continue_drain(r, buf_str(&r->term->drained_ns), err)) return false;
   buf_clear(&r->term->drained_ns);
   if (r->n) return true;
-  r->obstacles = obstacles_new(r->op->arena, &r->view); // they are found again
+  r->obstacles = obstacles_new(r->op->arena, &r->view); // the full pass finds them again
   r->term->last_full_ms = r->began_ms;
   if (!view_read_collections(r->op, r->term, NULL, 0, &list, &n, err)) return false;
   n = select_balanced(list, n);

@@ -1,7 +1,7 @@
 // The balancer's thread: its loop, the operation of a term, and the orders that the daemon posts.
 //
-// At most one term's operation runs. An order to start in a later term while an earlier one still winds up is kept, and
-// carried out when that has ended.
+// The operation of at most one term runs at a time. If an order to start a later term arrives while the earlier
+// operation is still ending, the order is kept until that operation has ended.
 #include "configsvr/balancer/balancer_thread.h"
 
 #include <stdlib.h>
@@ -28,7 +28,7 @@ static void report_obstacles(struct balancer_thread *t, const bson_t *obstacles)
   report(t);
 }
 
-// --- a term: referred to by its operation and by questions that are being answered ---
+// --- A term, which its operation and the running questions refer to ---
 
 static void routing_free(void *value) {
   routing_unref(value);
@@ -84,20 +84,21 @@ static void end_round(struct balancer_thread *t) {
   report(t);
 }
 
-// Rounds until the operation is killed: at once after one that moved something, else after the interval or when woken.
+// Runs rounds until the operation is killed. The next round starts at once if the last one has made progress, and
+// otherwise after the interval or a wake-up.
 static void rounds(struct operation *op, struct balancer_thread *t) {
   struct arena *terms = op->arena;
   struct error err = {0};
   while (op_check(op, &err) && t->wanted_term == t->term->number) {
     int64_t interval_ms = 0;
     bool moved = false, timed_out;
-    op->arena = arena_new(); // a round's memory goes with the round
+    op->arena = arena_new(); // each round has its own arena
     begin_round(t);
     struct error why = {0};
     if (!balancer_round(op, t->term, &interval_ms, &moved, &why) && op_check(op, &err)) {
       log_warn("BALANCER", "Error during balancer round", "error:e", &why);
     }
-    if (op->killed == ERR_BalancerInterrupted) op->killed = 0; // only the round was meant
+    if (op->killed == ERR_BalancerInterrupted) op->killed = 0; // this code ends only the round, not the term
     arena_free(op->arena);
     op->arena = terms;
     end_round(t);
@@ -147,7 +148,7 @@ static void answer(struct operation *op, void *arg) {
   struct balancer_thread *t = term->thread;
   op_deadline_in(op, ASK_TIMEOUT_MS, ERR_ExceededTimeLimit);
   q->ok = balancer_evaluate(op, term, q->ns, &q->answer, &q->err);
-  q->err.extra = NULL; // it lives in this thread's memory
+  q->err.extra = NULL; // it points into this thread's arena
   loop_post(t->daemon_loop, t->take_answer, q);
   balancer_term_unref(term);
 }
@@ -169,8 +170,8 @@ static bool is_question(void *ctx, const struct operation *op) {
 
 // --- orders ---
 
-// Says which round runs. One that only looks (and may wait for a shard that is down) ends at once: whoever asks wants
-// it over.
+// Answers ORDER_WHERE with a report of the current round. The sender is waiting for that round to end, so a round that
+// is still selecting migrations is interrupted. It could otherwise wait long for a shard that is down.
 static void tell_where(struct balancer_thread *t, uint64_t number) {
   if (t->running && t->term->selecting) operation_kill(t->running, ERR_BalancerInterrupted);
   t->report.answered = number;

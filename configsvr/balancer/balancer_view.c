@@ -1,4 +1,4 @@
-// What the balancer sees of the cluster: settings, shards, collections, sizes, chunks and zones.
+// Reads the balancer's view of the cluster: settings, shards, collections, sizes, chunks and zones.
 #include "configsvr/balancer/balancer_view.h"
 
 #include <string.h>
@@ -86,7 +86,7 @@ bool view_read_collections(struct operation *op, struct balancer_term *term, con
 // --- sizes ---
 
 struct size_query {
-  struct arena *arena; // of the round
+  struct arena *arena; // the round's arena
   const struct balancer_view *view;
   struct collection_view *list;
   size_t n;
@@ -170,7 +170,7 @@ static bool open_routing(struct operation *op, struct balancer_term *term, struc
                          struct error *err) {
   struct routing *known = map_gets(term->routings, c->type.ns);
   bool incremental;
-  if (known) routing_ref(known); // another may replace it in the map while this one reads
+  if (known) routing_ref(known); // another operation may replace it in the map during the load
   bool ok = catalog_load_routing(op, term->config, c->type.ns, known, &c->routing, &incremental, err);
   routing_unref(known);
   if (!ok) return false;

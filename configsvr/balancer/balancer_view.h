@@ -1,4 +1,5 @@
-// What the balancer sees of the cluster: read over the wire, once a round. Internal to the balancer's files.
+// The balancer's view of the cluster, which it reads over the network once in each round. Internal to the balancer's
+// files.
 #ifndef SHARDLET_CONFIGSVR_BALANCER_VIEW_H
 #define SHARDLET_CONFIGSVR_BALANCER_VIEW_H
 
@@ -14,7 +15,7 @@ struct balancer_term {
   int64_t number;
   struct replica_set *config; // the config set, this node included
   struct shard_registry *shards;
-  struct map *routings;  // ns -> struct routing: kept, so that a round reads only what changed
+  struct map *routings;  // ns -> struct routing; cached, so that a round reads only the changed chunks
   int64_t last_merge_ms; // when the auto-merger last ran (or the term began)
   int64_t last_batch_ms; // when migrations were last started
   int64_t last_full_ms;  // when a round last read all collections
@@ -26,21 +27,21 @@ struct balancer_term {
   int64_t failing_ms;  // the monotonic time since which each round has failed, or 0
   bool drain_blocked;  // the last round has found a setting or a flag that blocks a drain
   bool stopped;        // the settings have forbidden migrations in the last round
-  bool selecting;      // a round runs and has not begun to move: it may be interrupted
+  bool selecting;      // a round is running but has started no migration, so it may be interrupted
 };
 
 struct balancer_view {
   struct balancer_settings settings;
   int64_t throttling_ms, interval_ms, merge_interval_ms; // the node's parameters
   bool classic;
-  struct policy_shard *shards; // in random order, so that ties fall anywhere
-  struct replica_set **sets;   // the same order
+  struct policy_shard *shards; // in random order, so that ties are broken randomly
+  struct replica_set **sets;   // in the same order as `shards`
   size_t n_shards;
 };
 
 // A range that a shard cannot receive, because it still has orphans there.
 struct orphaned_range {
-  size_t shard; // in the view's order
+  size_t shard; // an index into the view's `shards`
   uint8_t task[16];
   const bson_t *min, *max;
   int64_t until_ms; // the wall time at which orphanCleanupDelaySecs ends, or 0 if only a reader keeps the orphans
@@ -66,16 +67,17 @@ bool view_is_balanced(const struct collection_view *c); // Returns false if the 
 // Asks every shard for the sizes and the orphans of these collections.
 bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list, size_t n,
                      struct error *err);
-// Loads the chunks and zones. view_close() gives the reference back.
+// Loads the collection's chunks and zones. view_close() releases the routing table.
 bool view_open(struct operation *op, struct balancer_term *term, struct collection_view *c, struct error *err);
 void view_close(struct collection_view *c);
-void view_forget(struct balancer_term *term, const char *ns); // its chunks changed without a new version
+// Discards a cached table whose chunks have changed without a new version.
+void view_forget(struct balancer_term *term, const char *ns);
 struct policy_input view_input(struct balancer_view *v, const struct collection_view *c);
 int64_t view_chunk_bytes(const struct balancer_view *v, const struct collection_view *c);
 // Returns the block that element i of c->orphans causes.
 struct policy_block view_orphan_block(struct arena *a, const struct balancer_view *v, const struct collection_view *c,
                                       size_t i);
-// Commands to a shard, and to the config set.
+// Run a command on a shard or on the config servers.
 bool view_shard_call(struct operation *op, struct balancer_term *term, const char *shard, const char *db,
                      const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);
 bool view_config_call(struct operation *op, struct balancer_term *term, const char *db, const bson_t *body,

@@ -13,7 +13,7 @@ enum {
 };
 
 struct failure {
-  struct arena *arena; // of the strings and bounds
+  struct arena *arena; // holds the strings and bounds
   const char *ns, *from, *to, *error;
   const bson_t *min, *max;
   int64_t at_ms;  // monotonic

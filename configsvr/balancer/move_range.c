@@ -1,8 +1,8 @@
-// _configsvrMoveRange: a user's moveRange or moveChunk. The owner of the range is asked to donate it; works whatever
-// the balancer does.
+// _configsvrMoveRange implements a user's moveRange or moveChunk. It asks the range's owner to donate the range,
+// whether or not the balancer is running.
 //
-// Should the donor's answer be an error although the range is where it was to go (its reply was lost, or a repeated
-// request found it done), the command succeeds.
+// If the donor's call fails but the range is on the target shard, the command succeeds. That happens if the reply was
+// lost, or if a repeated request finds the migration already done.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -21,7 +21,8 @@ struct move {
   struct balancer_settings settings;
 };
 
-// The chunk that the range lies in: the one with min in it, or else the one that ends at max, or has it within.
+// Finds the chunk that contains the range. That is the chunk that contains `min`. If only `max` is given, it is the
+// chunk that ends at `max` or contains it.
 static bool find_chunk(struct config_server *cs, struct arena *a, struct move *m, struct error *err) {
   struct chunk_type *before;
   if (m->min) {
@@ -57,7 +58,7 @@ static bool prepare(struct request *r, struct move *m, struct error *err) {
          catalog_read_settings(cs, a, &m->settings, err);
 }
 
-// Whether the range is on the target already, as of now.
+// Returns true if the current catalog assigns the range to the target shard.
 static bool is_there(struct operation *op, struct config_server *cs, const struct move *m) {
   struct chunk_type now;
   struct error err = {0};
@@ -85,12 +86,14 @@ static bool ask_donor(struct request *r, const struct move *m, struct error *err
   (void)doc_value(r->body, "secondaryThrottle", &q.secondary_throttle);
   const bson_t *reply;
   COORDINATED_WORK(r->op, "migration", m->ns);
-  // Idempotent: a donor that is asked twice joins the migration that runs, or finds the range gone to the target.
+  // The request is idempotent. A repeated one joins the running migration, or finds that the range is already on the
+  // target.
   if (shard_call(r->op, cs, m->chunk.shard, "admin", move_request_command(r->op->arena, &q), true, &reply, err))
     return true;
   log_warn("SHARDING", "Error processing moveRange on the source shard", "namespace:s fromShard:s toShard:s error:e",
            m->ns, m->chunk.shard, m->to, err);
-  // The range is there but its old copy was not cleaned up, as waitForDelete asked: that is to be told.
+  // OrphanedRangeCleanUpFailed is reported although the range has moved, because the client has asked for the deletion
+  // of the old copy with waitForDelete.
   if (err->code != ERR_OrphanedRangeCleanUpFailed && !is_at_target(m) && is_there(r->op, cs, m)) return true;
   return error_prefix(err, "Command request failed on source shard.");
 }

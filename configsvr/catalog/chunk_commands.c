@@ -1,4 +1,4 @@
-// What the commands on chunks share.
+// See chunk_commands.h.
 #include "configsvr/catalog/chunk_commands.h"
 
 #include <string.h>
@@ -45,7 +45,7 @@ bool request_copy_doc(struct request *r, const char *field, const bson_t **out, 
 }
 
 bool request_namespace(const struct request *r, const char **ns, struct error *err) {
-  *ns = r->coll; // of a command on admin the first field is the whole namespace
+  *ns = r->coll; // in a command on admin, the first field holds the whole namespace
   if (*ns && strchr(*ns, '.') && namespace_valid(*ns, err)) return true;
   return error_set(err, ERR_InvalidNamespace, "%s needs a full namespace (\"database.collection\"), but found '%s'",
                    r->name, *ns ? *ns : "");

@@ -9,7 +9,7 @@
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/commands.h"
 
-enum { MERGED_CHUNKS_MAX = 20000 }; // of one command: they are deletes of one log entry
+enum { MERGED_CHUNKS_MAX = 20000 }; // the limit for one command, because one log entry deletes them all
 
 struct merge {
   const char *ns, *shard;
@@ -18,7 +18,7 @@ struct merge {
   bson_oid_t epoch;
   uint64_t timestamp;
   const bson_t *min, *max;
-  int64_t limit;      // merge all: at most so many chunks
+  int64_t limit;      // merge all: the most chunks that one command examines
   bool unsplittable;  // the range is the whole collection, which becomes unsharded
   bool defragments;   // merge all: also merge the chunks that have arrived recently
   const bson_t *from; // merge all: the key to start at; NULL = the first
@@ -145,7 +145,8 @@ static bool read_zones(struct commit *c, const struct collection_type *coll, str
   return true;
 }
 
-// Not jumbo, and nobody may still read the past in which it was elsewhere.
+// Returns true if the chunk is not jumbo, and if no snapshot can still read from a time when another shard owned it. A
+// defragmentation skips the second condition.
 static bool is_mergeable(const struct commit *c, const struct merge *m, const struct chunk_type *chunk) {
   uint64_t age = (c->now >> 32) - (chunk->on_current_shard_since >> 32);
   return !chunk->jumbo && (m->defragments || (int64_t)age >= c->cs->history_window_seconds);
@@ -154,7 +155,7 @@ static bool is_mergeable(const struct commit *c, const struct merge *m, const st
 static bool merge_run(struct commit *c, struct merge *m, const struct collection_type *coll,
                       const struct chunk_type *list, size_t n, struct error *err) {
   if (n < 2) return true;
-  uint64_t since = 0; // nobody was elsewhere after this
+  uint64_t since = 0; // the latest time at which one of the chunks arrived on this shard
   for (size_t i = 0; i < n; i++) {
     if (list[i].on_current_shard_since > since) since = list[i].on_current_shard_since;
   }

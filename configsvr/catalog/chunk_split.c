@@ -1,7 +1,7 @@
-// _configsvrCommitChunkSplit: one chunk becomes several; minor versions only.
+// _configsvrCommitChunkSplit splits one chunk into several. It changes only minor versions.
 //
-// The pieces get the collection's major version and the next minors in key order. The first keeps the chunk's _id. A
-// chunk that is cut exactly so already is answered as if it had been done now.
+// The pieces get the collection's major version and the next minor versions, in key order. The first piece keeps the
+// chunk's _id. If the chunk has already been split at exactly these points, the command succeeds without a change.
 #include <string.h>
 
 #include "common/base/invariant.h"

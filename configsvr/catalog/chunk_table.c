@@ -11,8 +11,8 @@
 
 struct walk {
   struct arena *arena;
-  struct scan *scan; // NULL: nothing to see
-  const char *shard; // NULL = of any: others are passed over without being copied
+  struct scan *scan; // NULL if there is nothing to scan
+  const char *shard; // if not NULL, the chunks of other shards are skipped without being copied
 };
 
 static const struct index *index_by_fields(struct collection *c, const char *const *fields) {
@@ -35,7 +35,8 @@ static void append_doc(struct buf *b, const bson_t *doc) {
   key_append(b, &v, false);
 }
 
-// Walks the index entries in [low, high); high NULL: all that begin with `low`. from NULL: they begin at low itself.
+// Starts a scan of the index with these fields over the keys in [from, to). If `from` is NULL, the scan starts at
+// `prefix`. If `to` is NULL, it ends after the last key that begins with `prefix`.
 static struct walk walk_begin(struct config_server *cs, struct arena *a, const char *const *fields,
                               const struct buf *prefix, const struct key *from, const struct key *to, bool backward) {
   struct walk w = {.arena = a};
@@ -81,7 +82,8 @@ bool chunk_newest(struct config_server *cs, struct arena *a, const uint8_t uuid[
 
 static bool chunk_newest_of_shard(struct config_server *cs, struct arena *a, const uint8_t uuid[16], const char *shard,
                                   struct chunk_type *out) {
-  // The newest chunks are mostly on the shards that are asked about; without one chunk there all are looked at.
+  // The scan by version usually ends soon, because the shards in question tend to have the newest chunks. For a shard
+  // without chunks it would read all of them, so that case is excluded first.
   struct chunk_type any;
   if (!chunk_of_shard(cs, a, uuid, shard, NULL, &any)) return false;
   __attribute__((cleanup(buf_cleanup))) struct buf b = {0};

@@ -1,6 +1,6 @@
-// The config server's part of creating, dropping and renaming collections: what the database's primary shard, which
-// leads them, commits in one entry. Repeated commits (the leader may be a successor that goes on) are answered as
-// before.
+// The config server's part of creating, dropping and renaming collections. The database's primary shard coordinates
+// these operations, and each takes effect here in one log entry. A new primary of the coordinator may repeat a commit,
+// which then gets the same reply.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -18,7 +18,7 @@ enum { N_NAMESPACES = 5 };
 
 struct create {
   const char *ns;
-  struct collection_type coll; // epoch and timestamp are made here
+  struct collection_type coll; // the commit assigns the epoch and the timestamp
   struct new_chunk *chunks;
   size_t n;
   bool has_db_version;
@@ -50,7 +50,7 @@ static bool check_database(struct commit *c, const struct create *x, struct erro
   struct database_type d;
   bool found;
   const char *db = namespace_database(c->arena, x->ns);
-  if (strcmp(db, "config") == 0) return true; // config.system.sessions: the database config has no entry
+  if (strcmp(db, "config") == 0) return true; // config.system.sessions: the config database is not in config.databases
   if (!catalog_read_database(c->cs, c->arena, db, &d, &found, err)) return false;
   if (!found) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
   if (!x->has_db_version || database_version_equal(&d.version, &x->db_version)) return true;
@@ -149,8 +149,8 @@ struct drop {
   uint8_t uuid[16];
 };
 
-// The first entry takes the collection's document away, and with it the collection; rows of config.chunks that are left
-// for later ones belong to nobody.
+// The first entry removes the collection's document, which completes the drop. Later entries delete any remaining
+// chunks, which no collection refers to any more.
 static bool commit_drop(struct commit *c, void *args, struct error *err) {
   struct drop *x = args;
   struct collection_type have;
@@ -158,7 +158,7 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
   x->more = false;
   if (!catalog_read_collection(c->cs, c->arena, x->ns, &have, &found, err)) return false;
   bool is_it = found && (!x->has_uuid || memcmp(have.uuid, x->uuid, 16) == 0);
-  if (found && !is_it) return true; // another incarnation has the name
+  if (found && !is_it) return true; // the name now belongs to another collection
   if (is_it) {
     memcpy(x->uuid, have.uuid, 16);
     x->has_uuid = true;
@@ -172,7 +172,7 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
   return !x->has_uuid || delete_some_chunks(c, x->uuid, CHUNKS_PER_ENTRY, &x->more, err);
 }
 
-// Ends: each step deletes rows that nobody adds to.
+// The steps end, because each one deletes chunks and no new ones can be added.
 static bool drop_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct drop *x = ctx;
   if (!commit_run(op, x->cs, collection_namespaces, N_NAMESPACES, commit_drop, x, err)) return false;
@@ -184,7 +184,7 @@ bool config_commit_drop_collection(struct request *r, bson_t *reply, struct erro
   struct drop x = {.cs = config_of(r), .keep_zones = doc_bool(r->body, "keepZones", false)};
   if (!request_namespace(r, &x.ns, err)) return false;
   x.has_uuid = doc_uuid(r->body, "uuid", x.uuid);
-  return op_in_batches(r->op, drop_step, &x, err); // a million chunks pass here
+  return op_in_batches(r->op, drop_step, &x, err); // in batches, because there may be a million chunks
 }
 
 // --- rename ---
@@ -193,7 +193,7 @@ struct rename {
   struct config_server *cs;
   const char *from, *to;
   bool has_uuid, drop_target, has_target, more;
-  uint8_t uuid[16], target[16]; // target: whose chunks go
+  uint8_t uuid[16], target[16]; // `target` is the replaced collection, whose chunks are deleted
 };
 
 static bool take_target_away(struct commit *c, struct rename *x, const struct collection_type *from, bool *done,
@@ -215,7 +215,8 @@ static bool take_target_away(struct commit *c, struct rename *x, const struct co
          commit_placement(c, x->to, to.uuid, NULL, 0, err);
 }
 
-// The first entry renames; rows of the target's chunks that are left for later ones belong to nobody.
+// The first entry performs the rename. Later entries delete any remaining chunks of the target, which no collection
+// refers to any more.
 static bool commit_rename(struct commit *c, void *args, struct error *err) {
   struct rename *x = args;
   struct collection_type coll;
@@ -223,10 +224,10 @@ static bool commit_rename(struct commit *c, void *args, struct error *err) {
   x->more = false;
   if (!catalog_read_collection(c->cs, c->arena, x->from, &coll, &found, err)) return false;
   if (found && x->has_uuid && memcmp(coll.uuid, x->uuid, 16) != 0)
-    found = false; // renamed before: the name has another
+    found = false; // already renamed, and the name was reused
   if (!take_target_away(c, x, found ? &coll : NULL, &done, err)) return false;
   if (x->has_target && !delete_some_chunks(c, x->target, CHUNKS_PER_ENTRY, &x->more, err)) return false;
-  if (done || !found) return true; // neither is tracked: nothing to rename here
+  if (done || !found) return true; // already done, or the source is untracked
   coll.ns = x->to;
   bson_oid_init(&coll.epoch, NULL);
   coll.timestamp = c->now;
@@ -236,7 +237,7 @@ static bool commit_rename(struct commit *c, void *args, struct error *err) {
          rename_tags(c, x->from, x->to, err);
 }
 
-// Ends: each step deletes rows that nobody adds to.
+// The steps end, because each one deletes chunks and no new ones can be added.
 static bool rename_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct rename *x = ctx;
   if (!commit_run(op, x->cs, collection_namespaces, N_NAMESPACES, commit_rename, x, err)) return false;
@@ -246,7 +247,7 @@ static bool rename_step(struct operation *op, void *ctx, bool *more, struct erro
 
 bool config_commit_rename_collection(struct request *r, bson_t *reply, struct error *err) {
   struct rename x = {.cs = config_of(r)};
-  // The first field may be 1 with `from` beside it, or the source itself.
+  // The source is in the field `from`, in which case the first field may be 1, or else in the first field.
   x.from = doc_str(r->body, "from", r->coll);
   if (!x.from) return error_set(err, ERR_InvalidNamespace, "%s needs the source's namespace", r->name);
   if (!request_required_str(r, "to", &x.to, err) || !namespace_valid(x.from, err) || !namespace_valid(x.to, err))

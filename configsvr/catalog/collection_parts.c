@@ -1,4 +1,4 @@
-// What a change of a whole collection is made of.
+// See collection_parts.h.
 #include "configsvr/catalog/collection_parts.h"
 
 #include <string.h>
@@ -49,7 +49,7 @@ bool parse_new_chunks(struct request *r, struct arena *a, const bson_t *pattern,
   return check_cover(a, &key, *out, *n, err);
 }
 
-// The distinct shards of the chunks, each of which must exist.
+// Lists the distinct shards of the chunks. Fails with ShardNotFound if one does not exist.
 static bool owners(struct commit *c, const struct new_chunk *chunks, size_t n, const char ***out, size_t *n_out,
                    struct error *err) {
   struct shard_type *shards;
@@ -121,7 +121,7 @@ bool delete_tags(struct commit *c, const char *ns, struct error *err) {
 bool delete_tags_of_database(struct commit *c, const char *db, struct error *err) {
   bson_t *filter = arena_bson(c->arena);
   const bson_t **docs;
-  // '/' is the character behind '.'
+  // '/' follows '.' in ASCII, so this range covers all names that start with "db.".
   BCON_APPEND(filter, "ns", "{", "$gte", BCON_UTF8(arena_printf(c->arena, "%s.", db)), "$lt",
               BCON_UTF8(arena_printf(c->arena, "%s/", db)), "}");
   size_t n = local_find(&c->cs->node, c->arena, "config.tags", filter, NULL, 0, &docs);

@@ -1,4 +1,4 @@
-// Switches of a collection: configureCollectionBalancing and setAllowMigrations.
+// The commands that set a collection's balancing options: configureCollectionBalancing and setAllowMigrations.
 #include "common/bson/doc.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/chunk_commands.h"

@@ -8,9 +8,9 @@
 #include "common/sharding/changelog.h"
 #include "configsvr/catalog/setup.h"
 
-enum { COMMIT_TIMEOUT_MS = 60000 }; // where the request has no deadline of its own
+enum { COMMIT_TIMEOUT_MS = 60000 }; // applies if the request has no deadline of its own
 
-// false without an error: one was not free.
+// Takes all locks without waiting. Returns false if one is not free.
 static bool lock_all(struct write *w, const char *const *namespaces, size_t n) {
   for (size_t i = 0; i < n; i++) {
     if (!write_lock_namespace(w, namespaces[i], true)) return false;
@@ -19,7 +19,7 @@ static bool lock_all(struct write *w, const char *const *namespaces, size_t n) {
   return write_lock_namespace(w, "config.changelog", false) && write_lock_namespace(w, "config.actionlog", false);
 }
 
-// Locks are there, nothing yields until the commit. *again is set when a lock was refused.
+// Takes the locks and runs fn. Nothing may yield between this call and the commit. Sets *again if a lock was not free.
 static bool evaluate(struct commit *c, const char *const *namespaces, size_t n, commit_fn fn, void *args, bool *again,
                      struct error *err) {
   ATOMIC_SECTION();
@@ -31,7 +31,8 @@ static bool evaluate(struct commit *c, const char *const *namespaces, size_t n, 
   return fn(c, args, err);
 }
 
-// What fn refused, or found done already, was read from applied state: is it the newest?
+// Checks that this member is still primary. A rejection by fn, or its finding that nothing needs to change, is based on
+// the applied state, which is outdated on a deposed primary.
 static bool confirm(struct operation *op, struct config_server *cs, struct error *err) {
   struct error stale = {0};
   if (repl_barrier(op, cs->node.repl, &stale)) return true;
@@ -43,7 +44,7 @@ static bool run(struct operation *op, struct config_server *cs, const char *cons
                 void *args, struct error *err) {
   if (!setup_wait(op, cs, err) || !repl_await_resume(op, cs->node.repl, err)) return false;
   struct commit c = {.cs = cs, .arena = op->arena, .write = write_begin(op, cs->node.repl)};
-  for (;;) { // each turn waits for a holder's entry; the operation's deadline ends it
+  for (;;) { // each turn waits for a lock's holder, until the operation's deadline
     bool again;
     if (!evaluate(&c, namespaces, n, fn, args, &again, err)) {
       write_abandon(c.write);

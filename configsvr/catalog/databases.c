@@ -19,8 +19,8 @@ enum { N_NAMESPACES = 3 };
 
 // --- where a new database goes ---
 
-// The shard with the strictly smallest listDatabases.totalSize, in the order they were added (a tie keeps the earlier
-// one).
+// Chooses the shard with the smallest listDatabases.totalSize that is not draining. In a tie, the shard that was added
+// first wins.
 static bool least_loaded(struct operation *op, struct config_server *cs, const char **out, struct error *err) {
   struct shard_type *shards;
   size_t n;
@@ -45,7 +45,7 @@ static bool least_loaded(struct operation *op, struct config_server *cs, const c
 
 struct create {
   const char *db;
-  const char *asked;  // primaryShardId, NULL = any
+  const char *asked;  // the requested primaryShardId; NULL = any shard
   const char *chosen; // the primary of a new database
   bool created;
   struct database_type result;
@@ -61,7 +61,7 @@ static bool check_name(const char *db, struct error *err) {
   return true;
 }
 
-// *found: it is there, and its primary is as asked.
+// Sets *found if the database exists. Fails if its primary shard is not the requested one.
 static bool find_existing(struct config_server *cs, struct arena *a, struct create *x, bool *found, struct error *err) {
   if (!catalog_read_database(cs, a, x->db, &x->result, found, err)) return false;
   if (*found && x->asked && strcmp(x->result.primary, x->asked) != 0) {
@@ -71,7 +71,8 @@ static bool find_existing(struct config_server *cs, struct arena *a, struct crea
   return true;
 }
 
-// Names that differ in case only would be one directory on some systems.
+// Rejects a name that differs from an existing one only in case, because both would be the same directory on some file
+// systems.
 static bool check_case(struct commit *c, const struct create *x, struct error *err) {
   const bson_t **docs;
   bson_t none = BSON_INITIALIZER;
@@ -105,7 +106,8 @@ static bool commit_create(struct commit *c, void *args, struct error *err) {
          commit_placement(c, x->db, NULL, &x->chosen, 1, err) && commit_log(c, "createDatabase", x->db, &none, err);
 }
 
-// The primary learns at once what it is; if it does not, its first request tells it.
+// Makes the new database's primary shard refresh its metadata now. A failure is harmless, because the first request for
+// the database also causes a refresh.
 static void flush_cache(struct operation *op, struct config_server *cs, const struct create *x) {
   bson_t *flush =
       ARENA_BCON(op->arena, "_flushDatabaseCacheUpdates", BCON_UTF8(x->db), "syncFromConfig", BCON_BOOL(true));
@@ -136,7 +138,7 @@ static bool create(struct request *r, struct create *x, struct error *err) {
 
 bool config_create_database(struct request *r, bson_t *reply, struct error *err) {
   if (!r->coll) return error_set(err, ERR_BadValue, "%s needs a database name", r->name);
-  if (!strcmp(r->coll, "config")) return true; // every cluster has it, here
+  if (!strcmp(r->coll, "config")) return true; // it always exists, on the config servers
   struct create x = {.db = r->coll, .asked = doc_str(r->body, "primaryShardId", NULL)};
   COORDINATED_WORK(r->op, "creation", x.db);
   if (!create(r, &x, err)) return error_prefix(err, "Database %s could not be created", x.db);
@@ -162,7 +164,7 @@ static bool commit_move(struct commit *c, void *args, struct error *err) {
   struct database_version next = x->expected;
   next.last_mod++;
   next.timestamp = d.version.timestamp;
-  if (database_version_equal(&d.version, &next) && strcmp(d.primary, x->to) == 0) return true; // repeated
+  if (database_version_equal(&d.version, &next) && strcmp(d.primary, x->to) == 0) return true; // a repeated commit
   if (!database_version_equal(&d.version, &x->expected))
     return error_stale_db_version(err, c->arena, x->db, &x->expected, &d.version);
   if (!catalog_need_shard(c->cs, c->arena, x->to, &to, err)) return false;
@@ -207,11 +209,11 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
   struct database_type d;
   bool found;
   if (!catalog_read_database(c->cs, c->arena, x->db, &d, &found, err)) return false;
-  // Gone, or another incarnation: this one is dropped already.
+  // If the database is missing or has another UUID, it has already been dropped.
   if (!found || memcmp(d.version.uuid, x->expected.uuid, 16) != 0) return true;
   if (!check_all_informed(c, x, err)) return false;
   c->cs->database_drops++;
-  // Zones may have been defined for collections that nobody made, or sharded.
+  // Delete all of its zones too, because zones can be defined for collections that were never created or sharded.
   return commit_delete_str(c, "config.databases", x->db, err) && delete_tags_of_database(c, x->db, err) &&
          commit_placement(c, x->db, NULL, NULL, 0, err);
 }

@@ -1,7 +1,7 @@
-// The config server's part of changing a shard key, one entry each: resharding and refining.
+// The config server's part of resharding a collection and of refining its shard key. Each commit is one log entry.
 //
-// Both name the epoch that they begin with and the one that they make, by which a repetition is known. An error with
-// `refused: true` says that it is not committed; any other leaves that open.
+// Both requests name the old and the new epoch, by which a repeated commit is recognized. An error with `refused: true`
+// means that the change is not committed. After any other error, the outcome is unknown.
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"
@@ -15,9 +15,9 @@ struct key_commit {
   const char *ns, *logged_as;
   bson_oid_t old_epoch, new_epoch;
   struct shard_key key;
-  struct new_chunk *chunks; // of a resharding
+  struct new_chunk *chunks; // only for a resharding
   size_t n_chunks;
-  // Writes the collection, which has its new key and generation, and what belongs to it.
+  // Writes the collection, which already has its new key and generation, with its chunks and zones.
   bool (*put)(struct commit *c, const struct key_commit *x, struct collection_type *coll, struct error *err);
 };
 
@@ -78,7 +78,8 @@ static bool put_zones(struct commit *c, const struct key_commit *x, struct error
   return true;
 }
 
-// The old chunks belong to nobody from here on: the leader has them deleted when writes go on again.
+// No collection refers to the old chunks after this entry. The coordinator has them deleted later, when writes are no
+// longer blocked.
 static bool put_resharded(struct commit *c, const struct key_commit *x, struct collection_type *coll,
                           struct error *err) {
   struct chunk_version version;
@@ -106,7 +107,7 @@ static bool refine_chunks(struct commit *c, const struct key_commit *x, const ui
   for (size_t i = 0; i < n; i++) {
     chunks[i].min = shard_key_refined_bound(&x->key, c->arena, chunks[i].min);
     chunks[i].max = shard_key_refined_bound(&x->key, c->arena, chunks[i].max);
-    chunks[i].has_jumbo = chunks[i].jumbo = false; // it may be split now
+    chunks[i].has_jumbo = chunks[i].jumbo = false; // the longer key may allow a split
     bytes += CHUNK_ROW_BYTES + chunks[i].min->len + chunks[i].max->len;
   }
   if (bytes > REFINED_BYTES_MOST)

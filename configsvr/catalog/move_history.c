@@ -13,7 +13,7 @@
 enum {
   DELETED_PER_COMMIT = 16,
   MOST_MOVES = 1000,    // in one reply; a router and the shards undo them without yielding
-  MOST_BYTES = 1 << 20, // of those moves, which are sent with each read
+  MOST_BYTES = 1 << 20, // the size of those moves, which are sent with each read
 };
 
 static size_t find_rows(struct config_server *cs, struct arena *a, const char *ns, const bson_t *filter,

@@ -7,7 +7,7 @@
 
 #include "common/bson/doc.h"
 
-// --- the validator: one line a field ---
+// --- The validator, with one table row for each field ---
 
 enum kind { NUMBER_MB, BOOLEAN, MODE, BOOLEAN_OR_OBJECT, OBJECT, WINDOW, ANY };
 
@@ -35,7 +35,7 @@ static bool invalid(const char *id, const char *field, const char *why, struct e
                    field, why);
 }
 
-// "hh:mm", 00:00 to 23:59. -1: it is not.
+// Parses "hh:mm" from 00:00 to 23:59 into the minute of the day. Returns -1 if the text is invalid.
 static int parse_time(const char *s) {
   int hour, minute, end = 0;
   if (!s || sscanf(s, "%2d:%2d%n", &hour, &minute, &end) != 2 || (size_t)end != strlen(s)) return -1;
@@ -99,7 +99,7 @@ bool settings_validate(const bson_t *doc, struct error *err) {
   return true;
 }
 
-// --- the meaning ---
+// --- Reading the settings ---
 
 static bool read_balancer(const bson_t *doc, struct balancer_settings *out, struct error *err) {
   bson_iter_t it;

@@ -1,4 +1,4 @@
-// config.settings: what may stand there, and what it says to the balancer. Pure.
+// Validates the documents of config.settings, and derives the balancer's settings from them. The functions are pure.
 #ifndef SHARDLET_CONFIGSVR_SETTINGS_H
 #define SHARDLET_CONFIGSVR_SETTINGS_H
 
@@ -8,9 +8,9 @@
 enum { DEFAULT_CHUNK_MB = 128, MAX_CHUNK_MB = 1024 };
 
 struct balancer_settings {
-  bool enabled; // mode full and not stopped
+  bool enabled; // the mode is "full", and the balancer is not stopped
   bool has_window;
-  int start_minute, stop_minute; // of the day, inclusive at both ends; start > stop wraps midnight
+  int start_minute, stop_minute; // minutes of the day, both inclusive; start > stop spans midnight
   bool attempt_jumbo;            // attemptToBalanceJumboChunks
   bool wait_for_delete;
   bson_value_t secondary_throttle; // points into the document; all zeros if it is not set
@@ -18,10 +18,10 @@ struct balancer_settings {
   int64_t chunk_bytes;
 };
 
-// The validator of the collection: DocumentValidationFailure (121) naming the field.
+// Validates a document of config.settings. Fails with DocumentValidationFailure (121), which names the invalid field.
 bool settings_validate(const bson_t *doc, struct error *err);
-// From the documents of config.settings; what is absent has its default. err BadValue: a value that nobody should have
-// got past the validator; then the balancer does not balance.
+// Reads the settings from the documents of config.settings, with defaults for the absent ones. Fails with BadValue for
+// a value that the validator should have rejected, and the balancer then does not run.
 bool settings_read(const bson_t *const *docs, size_t n, struct balancer_settings *out, struct error *err);
 // Whether balancing is allowed at this minute of the day (local time).
 bool settings_in_window(const struct balancer_settings *s, int minute);

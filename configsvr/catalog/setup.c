@@ -1,4 +1,4 @@
-// The catalog's beginning (config.version, indexes) and its upkeep: one operation while this member is primary.
+// See setup.h. One operation performs the setup and then the upkeep, for as long as this member is primary.
 #include "configsvr/catalog/setup.h"
 
 #include "common/base/log.h"
@@ -10,7 +10,7 @@
 #include "configsvr/shards/shard_hosts.h"
 
 enum {
-  RETRY_MS = 200, // after a setup that failed (no majority yet)
+  RETRY_MS = 200, // the pause after a failed setup, for example without a majority
   INTERVAL_MS = 10000,
 };
 
@@ -22,7 +22,7 @@ struct index_spec {
   bool unique;
 };
 
-// As MongoDB has them. Naming a collection here also creates it.
+// The catalog's indexes, which are the same as in MongoDB. The setup also creates each collection that is listed here.
 static const struct index_spec indexes[] = {
     {"config.chunks", {"uuid", "min"}, true},
     {"config.chunks", {"uuid", "shard", "min"}, true},
@@ -76,7 +76,7 @@ static bool set_up(struct operation *op, struct config_server *cs, struct error 
     return false;
   }
   if (!write_is_empty(w)) return write_commit(op, w, err);
-  write_abandon(w); // complete already
+  write_abandon(w); // the catalog is already complete
   return true;
 }
 
@@ -110,7 +110,7 @@ void setup_role_changed(struct config_server *cs, bool primary, int64_t term) {
   if (cs->upkeep) operation_kill(cs->upkeep, ERR_InterruptedDueToReplStateChange);
   cs->upkeep = NULL;
   balancer_stop(cs->balancer);
-  event_signal(&cs->became_ready); // those that wait look again
+  event_signal(&cs->became_ready); // setup_wait() checks the role again
   if (!primary) return;
   cs->upkeep_term = term;
   cs->upkeep = operation_start(cs->loop, setup_operation, upkeep, cs);

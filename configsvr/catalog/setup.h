@@ -1,5 +1,5 @@
-// What the catalog needs before anybody uses it: config.version and the indexes; and its upkeep while this member is
-// primary.
+// Creates config.version and the catalog's indexes before the catalog is used, and runs the periodic upkeep while this
+// member is primary.
 #ifndef SHARDLET_CONFIGSVR_SETUP_H
 #define SHARDLET_CONFIGSVR_SETUP_H
 
@@ -11,7 +11,7 @@ extern const char setup_operation[]; // name of the upkeep's operation
 void setup_role_changed(struct config_server *cs, bool primary, int64_t term);
 // Waits until this member is primary and the catalog is complete in this term.
 bool setup_wait(struct operation *op, struct config_server *cs, struct error *err);
-// The cluster's id, from config.version.
+// Reads the cluster's id from config.version. Returns false if there is none yet.
 bool setup_cluster_id(struct config_server *cs, bson_oid_t *id);
 
 #endif

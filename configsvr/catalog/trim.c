@@ -6,7 +6,7 @@
 #include "common/repl/writes/write.h"
 #include "common/store/reads/scan.h"
 
-enum { TRIM_ROWS = 1000, TRIM_TURNS = 100 }; // rows an entry, entries a visit
+enum { TRIM_ROWS = 1000, TRIM_TURNS = 100 }; // the rows for each log entry, and the entries for each call
 
 static const struct {
   const char *ns;
@@ -42,7 +42,7 @@ static bool too_big(struct config_server *cs, const char *ns, int64_t limit) {
 struct trim {
   struct config_server *cs;
   const char *ns;
-  int64_t bytes; // allowed
+  int64_t bytes; // the size limit
   int turns;
 };
 
@@ -63,7 +63,8 @@ void trim_logs(struct operation *op, struct config_server *cs) {
   for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
     struct trim t = {.cs = cs, .ns = limits[i].ns, .bytes = limits[i].bytes};
     struct error err = {0};
-    // The operation is as old as the term: its arena must not grow with every visit.
+    // Each batch gets a temporary arena, because the operation lasts for the whole term and its own arena must not
+    // grow.
     if (op_in_batches(op, trim_once, &t, &err)) continue;
     log_warn("SHARDING", "Old rows of a log collection could not be deleted", "namespace:s error:e", t.ns, &err);
   }

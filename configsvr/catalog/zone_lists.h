@@ -1,4 +1,4 @@
-// Questions about zones that several commands ask.
+// Lookups of zones that several commands share.
 #ifndef SHARDLET_CONFIGSVR_ZONE_LISTS_H
 #define SHARDLET_CONFIGSVR_ZONE_LISTS_H
 

@@ -1,4 +1,4 @@
-// Zones: which shards are in one, which ranges of a collection belong to it.
+// The commands that assign shards and ranges of a collection to zones.
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -90,11 +90,12 @@ bool config_remove_shard_from_zone(struct request *r, bson_t *reply, struct erro
 // --- ranges of zones ---
 
 struct range {
-  const char *ns, *zone; // zone NULL: take the range away
+  const char *ns, *zone; // a NULL zone removes the range's assignment
   const bson_t *min, *max;
 };
 
-// Completes the bounds to the shard key, when the collection is sharded already, and checks that they are some.
+// If the collection is sharded, checks that the bounds are prefixes of its shard key, and extends them to the whole
+// key.
 static bool complete_bounds(struct commit *c, const struct range *x, const bson_t **min, const bson_t **max,
                             struct error *err) {
   struct collection_type coll;
@@ -128,7 +129,7 @@ static bool complete_bounds(struct commit *c, const struct range *x, const bson_
   return true;
 }
 
-// The row with exactly these bounds, or an error for one that overlaps otherwise.
+// Finds the zone range with exactly these bounds. When a zone is being assigned, fails if another range overlaps them.
 static bool find_row(struct commit *c, const struct range *x, const bson_t *min, const bson_t *max,
                      struct tag_type *same, bool *found, struct error *err) {
   struct tag_type *tags;

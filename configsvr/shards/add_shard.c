@@ -1,11 +1,13 @@
-// _configsvrAddShard: looks at the set that is to become a shard, gives it its identity, and registers it.
+// _configsvrAddShard checks the replica set that is to become a shard, gives it its identity, and registers it.
 //
-//   1. find its primary by hello; check that it is a replica set of its own, whole, and no router or config server
-//   2. its databases must not be known already: they become the cluster's
-//   3. _addShard makes it a shard of this cluster (it refuses when it belongs to another), and a shard sends it the
-//      records of retryable writes on dropped databases (shardd/ddl/retry_records.h)
-//   4. one entry: the shard with a fresh topologyTime, and its databases
-// A failure after 3 leaves a set that knows its cluster but is not in it; adding it again goes on.
+//   1. Find the set's primary with `hello`. Check that it is a replica set with all of the given hosts, and not a
+//      router or a config server.
+//   2. Check that the cluster has none of the set's databases yet, because they will be added to it.
+//   3. Send _addShard, which makes the set a shard of this cluster, and fails if it belongs to another one. An existing
+//      shard then sends it the records of retryable writes on dropped databases (shardd/ddl/retry_records.h).
+//   4. Register the shard, with a new topologyTime, and its databases in one log entry.
+//   After a failure in step 4, the set has its identity but is not registered. Repeating the command completes the
+//   work.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -27,17 +29,17 @@ enum {
   PRIMARY_WAIT_MS = 15000, // as in MongoDB
   PRIMARY_POLL_MS = 100,
   RECORD_MINUTES = 30, // the lifetime of the record of a retryable write
-  MAX_COPIES = 100,    // of those records, if databases are dropped meanwhile
+  MAX_COPIES = 100,    // the limit on copies of those records if databases keep being dropped
 };
 
 struct add {
-  struct shard_candidate set; // what is to be added
-  const char *name;           // asked for, NULL = the set's
-  bool unless_removed;        // a router asks at its start, not a person
-  const char *id;             // result
+  struct shard_candidate set; // the replica set to add
+  const char *name;           // the requested shard name; NULL = the set's name
+  bool unless_removed;        // set by a starting router, which must not add a removed shard again
+  const char *id;             // the resulting shard name
   const char **databases;
   size_t n_databases;
-  const char *existing; // id of the same shard, when it is registered already
+  const char *existing; // the shard's name if it is already registered
   uint64_t drops;       // the config server's database_drops before the records of retryable writes were copied
   bool overtaken;       // a database has been dropped since, and the copy may lack its records
 };
@@ -56,7 +58,8 @@ static bool say_hello(struct operation *op, struct config_server *cs, const char
   return remote_call(op, cs->node.remotes, host, &cmd, reply, err);
 }
 
-// The primary's hello: from one of the hosts given, or from the primary that one of them names.
+// Gets the primary's `hello` reply, either from one of the given hosts or from the primary that one of them names. If
+// no primary replies, it gets the reply of another member.
 static bool find_primary(struct operation *op, struct config_server *cs, struct add *x, const bson_t **hello,
                          struct error *err) {
   const bson_t *any = NULL;
@@ -146,8 +149,8 @@ static bool has_recent_database_drop(struct config_server *cs, struct arena *a) 
   return local_find_one(&cs->node, a, "config.placementHistory", filter, &row);
 }
 
-// Each shard has these records, so the first one that answers sends them. If none does, the shard is added only if no
-// such record can exist.
+// Has an existing shard send the records of retryable writes on dropped databases. Each shard has them, so the first
+// one that replies sends them. If none does, the shard is added only if no such record can exist.
 static bool give_retry_records(struct operation *op, struct config_server *cs, const struct add *x, struct error *err) {
   struct shard_type *shards;
   size_t n;
@@ -177,7 +180,8 @@ static bool was_removed(struct config_server *cs, struct arena *a, const struct 
   return false;
 }
 
-// The same shard under the same name: x->existing. Its hosts or set under another name: an error.
+// Sets x->existing if the set is already registered under the requested name. Fails if its hosts or its set name are
+// registered under another name.
 static bool look_for_existing(struct config_server *cs, struct arena *a, struct add *x, struct error *err) {
   struct shard_type *shards;
   size_t n;

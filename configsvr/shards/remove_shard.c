@@ -16,12 +16,13 @@ enum state { STARTED, ONGOING, COMPLETED };
 
 struct removal {
   const char *shard;
-  bool decided; // no other shard waits for what this one has decided about a transaction
+  bool decided; // no other shard has a prepared transaction that this one coordinates
   // results
   bool empty;
   enum state state;
   int64_t chunks, jumbo;
-  const char **databases, **collections; // unsharded ones that moveCollection put there: nobody else moves them away
+  // `collections` are the tracked unsharded ones, which only moveCollection moves away.
+  const char **databases, **collections;
   size_t n_databases, n_collections;
   struct bson_array to_move; // collectionsToMove: `collections`, and the untracked collections of `databases`
 };
@@ -55,7 +56,7 @@ static void find_databases(struct commit *c, struct removal *x) {
   for (size_t i = 0; i < x->n_databases; i++) x->databases[i] = doc_str(docs[i], "_id", "");
 }
 
-// Returns whether the shard has a chunk; x->collections: of which unsharded collections.
+// Returns true if the shard has a chunk. Lists the unsharded collections that it stores in x->collections.
 static bool find_chunks(struct commit *c, struct removal *x) {
   const bson_t **docs;
   bson_t none = BSON_INITIALIZER;
@@ -89,8 +90,9 @@ static bool start_draining(struct commit *c, struct removal *x, struct error *er
          log_row(c, x, "removeShard.start", err);
 }
 
-// Its log has events that change streams may not have read yet: up to the last change of any placement, by which at the
-// latest it lost what it had (mongos/streams/removed_shards.h).
+// Records the shard in config.removedShards, because its log has events that change streams may not have read yet
+// (mongos/streams/removed_shards.h). Those events end at the cluster's last change of placement, because the shard had
+// lost all of its data by then.
 static bool remember(struct commit *c, const struct shard_type *s, struct error *err) {
   bson_t *row = arena_bson(c->arena), *newest = arena_bson(c->arena);
   const bson_t **placements;
@@ -106,7 +108,8 @@ static bool remember(struct commit *c, const struct shard_type *s, struct error 
   return commit_put(c, "config.removedShards", row, err);
 }
 
-// Removes the shard and lets another one's topologyTime tell everybody that the topology changed.
+// Removes the shard. It also raises the topologyTime of a remaining shard, from which other daemons learn that the
+// topology has changed.
 static bool finish(struct commit *c, struct removal *x, const struct shard_type *all, size_t n, struct error *err) {
   x->state = COMPLETED;
   for (size_t i = 0; i < n; i++) {
@@ -137,9 +140,10 @@ static bool commit_remove(struct commit *c, void *args, struct error *err) {
   return !x->empty || !x->decided || (remember(c, &s, err) && finish(c, x, all, n, err));
 }
 
-// invariant: a shard stays as long as others have prepared a transaction that it coordinates: nobody else can tell them
-// what became of it, and their documents would be locked for good. It need not answer itself. No more can come when it
-// has no data: whoever wrote on it would coordinate.
+// Asks the other shards whether they have prepared a transaction that this shard coordinates. Invariant: the shard is
+// not removed while they do, because only it knows the outcome, and their documents would stay locked forever. The
+// shard itself need not be reachable. Once it has no data, it cannot become the coordinator of another transaction,
+// because a coordinator is a shard that the transaction has written to.
 static bool ask_for_undecided(struct request *r, struct removal *x, struct error *err) {
   struct shard_type *all;
   size_t n;
@@ -184,7 +188,7 @@ static void append_names(bson_t *reply, const char *field, const char *const *na
   bson_array_end(reply, &array);
 }
 
-// What the balancer does not move.
+// Appends the databases and collections that the user must move, because the balancer does not move them.
 static void append_to_move(bson_t *reply, const struct removal *x) {
   BSON_APPEND_UTF8(reply, "note",
                    "you need to call moveCollection for collectionsToMove and afterwards movePrimary for the "
@@ -201,7 +205,8 @@ static void report(bson_t *reply, const struct removal *x) {
   bson_append_utf8(reply, "state", -1, states[x->state], -1);
   if (x->state == ONGOING) {
     bson_t *remaining = DOC_BEGIN(reply, "remaining");
-    bson_append_int64(remaining, "chunks", -1, x->chunks - (int64_t)x->n_collections); // each is one chunk
+    // Each unsharded collection has one chunk.
+    bson_append_int64(remaining, "chunks", -1, x->chunks - (int64_t)x->n_collections);
     bson_append_int64(remaining, "collectionsToMove", -1, x->to_move.n);
     bson_append_int64(remaining, "dbs", -1, (int64_t)x->n_databases);
     bson_append_int64(remaining, "jumboChunks", -1, x->jumbo);

@@ -8,7 +8,7 @@
 
 enum { HOSTS_MAX = 50, DEFAULT_PORT = 27017 };
 
-// "set/h1:p1,h2:p2" or "h1:p1". false: it is neither.
+// Splits "set/h1:p1,h2:p2" or "h1:p1" into its parts. Returns false if the text has neither form.
 static bool split(struct arena *a, const char *text, const char **set, const char ***hosts, size_t *n) {
   const char *slash = strchr(text, '/');
   *set = slash ? arena_strndup(a, text, (size_t)(slash - text)) : NULL;
@@ -28,10 +28,10 @@ static bool split(struct arena *a, const char *text, const char **set, const cha
   }
 }
 
-// "host" or "host:port", with MongoDB's errors.
+// Parses "host" or "host:port". Fails with MongoDB's errors.
 static bool parse_host(struct arena *a, const char *text, const char **out, struct error *err) {
   const char *colon = strrchr(text, ':'), *bracket = strrchr(text, ']');
-  if (bracket && colon && colon < bracket) colon = NULL; // [::1]
+  if (bracket && colon && colon < bracket) colon = NULL; // the colon is inside an IPv6 address such as [::1]
   if (!*text || colon == text)
     return error_set(err, ERR_FailedToParse, "Empty host component parsing HostAndPort from \"%s\"", text);
   *out = colon ? text : arena_printf(a, "%s:%d", text, DEFAULT_PORT);
@@ -47,7 +47,7 @@ static bool parse_host(struct arena *a, const char *text, const char **out, stru
 
 bool shard_candidate_parse(struct arena *a, const char *text, struct shard_candidate *out, struct error *err) {
   out->text = text ? text : "";
-  if (strstr(out->text, "://")) // not repeated: it may have a password
+  if (strstr(out->text, "://")) // the error omits the URI, which may contain a password
     return error_set(err, ERR_FailedToParse, "a shard is named as SET/HOST:PORT,HOST:PORT, not by a URI");
   const char *slash = strchr(out->text, '/'), *at = slash ? slash + 1 : out->text;
   out->given_set = slash ? arena_strndup(a, out->text, (size_t)(slash - out->text)) : NULL;

@@ -1,4 +1,5 @@
-// Whether a replica set may become a shard: the checks of addShard on what it says of itself. Pure.
+// The checks with which addShard decides whether a replica set may become a shard. They are pure functions of the
+// request and of the set's `hello` reply.
 #ifndef SHARDLET_CONFIGSVR_SHARD_CHECK_H
 #define SHARDLET_CONFIGSVR_SHARD_CHECK_H
 
@@ -6,23 +7,24 @@
 #include "common/base/error.h"
 
 struct shard_candidate {
-  const char *text;      // as given
-  const char *given_set; // the set's name in it, NULL = only hosts
-  const char **hosts;    // given
+  const char *text;      // the connection string from the request
+  const char *given_set; // the set name in `text`; NULL if it has only hosts
+  const char **hosts;    // the hosts in `text`
   size_t n_hosts;
-  const char *primary; // host that answered
-  // after shard_candidate_check():
+  const char *primary; // the host that has replied
+  // shard_candidate_check() sets these fields:
   const char *set_name;
   const char *host_string; // "<set>/<all its hosts>"
 };
 
 bool shard_candidate_parse(struct arena *a, const char *text, struct shard_candidate *out, struct error *err);
-// None of its hosts answered (why: what the last one met). Always false: what MongoDB says then.
+// Sets MongoDB's error for a set of which no host has replied, and returns false. `why` is the error of the last host.
 bool shard_candidate_unreachable(const struct shard_candidate *c, const char *own_host, const struct error *why,
                                  struct error *err);
-// hello: of its primary. Errors have MongoDB's codes and texts.
+// Checks the candidate against its primary's `hello` reply. The errors have MongoDB's codes and messages.
 bool shard_candidate_check(struct arena *a, struct shard_candidate *c, const bson_t *hello, struct error *err);
-// Whether a registered shard's host string has the same set or one of the same hosts; and whether it is this very set.
+// Both functions compare the candidate with a registered shard's connection string. The first returns true if they
+// share the set name or a host, and the second if they are the same replica set.
 bool shard_candidate_overlaps(struct arena *a, const struct shard_candidate *c, const char *host_string);
 bool shard_candidate_is_set(struct arena *a, const struct shard_candidate *c, const char *host_string);
 // Removes the arbiters that a member's hello lists from the candidate's hosts.

@@ -1,4 +1,5 @@
-// Members come and go by rs.add() and rs.remove() on a shard; its set's monitor here hears of it, or its primary tells.
+// rs.add() and rs.remove() change a shard's members. The config server learns of that from its monitor of the shard's
+// set, or from a request of the shard's primary.
 #include "configsvr/shards/shard_hosts.h"
 
 #include <string.h>
@@ -18,7 +19,8 @@ struct hosts {
   const char *shard, *was, *is;
 };
 
-// Not over what somebody else has written meanwhile: the shard may have been removed, and its name given to another.
+// Stores the new hosts only if the stored ones are still `was`. The shard may have been removed meanwhile, and its name
+// given to another set.
 static bool commit_hosts(struct commit *c, void *args, struct error *err) {
   const struct hosts *h = args;
   const bson_t *doc;
@@ -42,7 +44,7 @@ static bool update(struct operation *op, struct config_server *cs, struct hosts 
 }
 
 static bool update_one(struct operation *op, struct config_server *cs, const struct shard_type *s, struct error *err) {
-  struct replica_set *set = shard_set(op, cs, s->name, err); // watched from now on, if it was not
+  struct replica_set *set = shard_set(op, cs, s->name, err); // also starts to monitor the set
   if (!set) return false;
   struct hosts h = {s->name, s->host, arena_strdup(op->arena, replica_set_string(set))};
   return update(op, cs, &h, err);
@@ -61,7 +63,7 @@ static bool update_all(struct operation *op, void *ctx, bool *more, struct error
 
 void shard_hosts_update(struct operation *op, struct config_server *cs) {
   struct error err = {0};
-  if (op_in_batches(op, update_all, cs, &err)) return; // with memory of its own: the operation is as old as the term
+  if (op_in_batches(op, update_all, cs, &err)) return; // a temporary arena, because the operation lasts for the term
   log_warn("SHARDING", "The hosts of the shards could not be updated", "error:e", &err);
 }
 
@@ -94,7 +96,7 @@ static bool check_not_copy(struct operation *op, struct config_server *cs, const
   return op_check(op, err);
 }
 
-// {_configsvrSetShardHosts: shard, host: "set/host:port,..."}, by the shard's primary.
+// Implements {_configsvrSetShardHosts: shard, host: "set/host:port,..."}, which the shard's primary sends.
 bool config_set_shard_hosts(struct request *r, bson_t *reply, struct error *err) {
   struct config_server *cs = config_of(r);
   struct hosts h = {.shard = r->coll, .is = doc_str(r->body, "host", "")};

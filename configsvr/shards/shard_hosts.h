@@ -1,10 +1,11 @@
-// config.shards names the members that the shards' sets have now: a router that starts knows no others.
+// Keeps the hosts in config.shards equal to each shard's current members, because a starting router has no other way to
+// find them.
 #ifndef SHARDLET_CONFIGSVR_SHARD_HOSTS_H
 #define SHARDLET_CONFIGSVR_SHARD_HOSTS_H
 
 #include "configsvr/config_server.h"
 
-// Best effort; runs now and then while this member is primary.
+// Runs periodically on the primary. A failure is only logged.
 void shard_hosts_update(struct operation *op, struct config_server *cs);
 
 #endif

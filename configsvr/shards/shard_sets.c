@@ -1,4 +1,5 @@
-// The shards as replica sets to talk to. Watched from the first use on; there are few, and they go with the daemon.
+// See shard_sets.h. A set is monitored from its first use. There are few of them, so they are freed only when the
+// daemon stops.
 #include "configsvr/shards/shard_sets.h"
 
 #include "configsvr/catalog/catalog_read.h"

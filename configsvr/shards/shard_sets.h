@@ -1,4 +1,4 @@
-// The shards as replica sets to talk to, from this member's own config.shards.
+// The config server's connections to the shards' replica sets. It finds their hosts in its own config.shards.
 #ifndef SHARDLET_CONFIGSVR_SHARD_SETS_H
 #define SHARDLET_CONFIGSVR_SHARD_SETS_H
 
@@ -7,12 +7,13 @@
 
 void shard_sets_init(struct config_server *cs);
 void shard_sets_free(struct config_server *cs);
-// NULL with ShardNotFound when there is no such shard.
+// Returns the shard's replica set. Fails with NULL and ShardNotFound if there is no such shard.
 struct replica_set *shard_set(struct operation *op, struct config_server *cs, const char *shard, struct error *err);
-// Runs a command on the shard's primary. idempotent: may be sent again after a failure that leaves its outcome open.
+// Runs a command on the shard's primary. If `idempotent` is true, the command may be sent again after a failure that
+// leaves its outcome unknown.
 bool shard_call(struct operation *op, struct config_server *cs, const char *shard, const char *db, const bson_t *body,
                 bool idempotent, const bson_t **reply, struct error *err);
-// The same, idempotent, for at most this long.
+// Like shard_call() for an idempotent command, but with a timeout.
 bool shard_call_for(struct operation *op, struct config_server *cs, const char *shard, const char *db,
                     const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);
 
