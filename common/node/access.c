@@ -1,5 +1,5 @@
-// What surrounds every command on a collection: version check, write concern, and namespaces that are
-// refused.
+// The steps before and after every command on a collection: the version check, the wait for the write concern, and the
+// check for namespaces that clients may not write to.
 #include "common/net/loop/concern_state.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/node/committed_read.h"
@@ -57,7 +57,7 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   h->node = request_node(r);
   h->access.ns = arena_strdup(a, ns);
   *out = &h->access;
-  // A router would take the missing databases for empty ones.
+  // If this server's catalog has been replaced, a router would mistake the databases that it lacks for empty ones.
   if (cluster_id_catalog_is_replaced() && !strcmp(ns, "config.databases"))
     return error_set(err, ERR_ShardingStateNotInitialized, CATALOG_REPLACED_TEXT);
   if (!catalog_use(r, ns, err) || !enter_hooks(r, a, h, write, err)) return false;

@@ -1,5 +1,5 @@
-// What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
-// operationTime, errorLabels).
+// The dispatcher's hooks. They check the member's state before a command runs, and add $clusterTime, operationTime and
+// errorLabels to its reply.
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/trace.h"
 #include "common/node/catalog/ddl_fence.h"
@@ -31,12 +31,14 @@
 #include "common/workload/request_checks.h"
 #include "common/tools/tracker/tracker.h"
 
-// A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood
-// still and may have been replaced finds out first.
+// Checks that the member's state permits the command. A member that is neither primary nor secondary (starting,
+// recovering or removed) serves no data. A primary that has stalled may have been replaced, so it first confirms its
+// role with a barrier.
 static bool state_allows(struct node *n, const struct request *r, struct error *err) {
   unsigned flags = r->command->flags;
   if (!(flags & (CMD_READ | CMD_WRITE)) || (flags & CMD_ANY_STATE)) return true;
-  // The database "local" is this member's own, but an arbiter's oplog would show the data.
+  // Each member has its own "local" database and serves it in any state. An arbiter's oplog is the exception, because
+  // it would reveal the data.
   if (r->db && !strcmp(r->db, "local") && !(repl_is_arbiter(n->repl) && r->ns && !strcmp(r->ns, "local.oplog.rs")))
     return true;
   if (!repl_config(n->repl) && repl_in_office(n->repl) && r->conn) // a former standalone server before replSetInitiate
@@ -52,7 +54,7 @@ static bool state_allows(struct node *n, const struct request *r, struct error *
                "set, start it with --replSet, remove it from the set, and force a configuration that has only this "
                "member. To rename a set, use mongodump and mongorestore",
                repl_set_name(n->repl));
-  if (system_profile_is(r->ns)) return true; // its own, too
+  if (system_profile_is(r->ns)) return true; // like "local", the profile belongs to this member
   if (repl_in_office(n->repl) && ((flags & CMD_WRITE) || r->read_mode == READ_PRIMARY))
     return repl_barrier(r->op, n->repl, err);
   if (flags & CMD_WRITE) return error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -93,7 +95,8 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
   if (n->own->testing) tracker_arrive(r);
   if (!fail_command_before(r, err)) {
-    if (!transaction_is_open_for(r)) trace_doubt_commit(r->op); // The injected error may meet a repeated commit.
+    // The request may repeat a commit that has already succeeded, so the injected error leaves the outcome in doubt.
+    if (!transaction_is_open_for(r)) trace_doubt_commit(r->op);
     return false;
   }
   return transaction_enter(r, member_admits, err) &&
@@ -101,7 +104,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
          (!n->own->testing || member_testing_admit(r, err));
 }
 
-// The code that decides about a label: the command's, else its write concern error's.
+// Returns the code that determines the error label: that of the command's error, or else that of its writeConcernError.
 static int32_t code_of_reply(const bson_t *reply, const struct error *err) {
   if (err) return err->code;
   bson_iter_t it;
@@ -110,7 +113,7 @@ static int32_t code_of_reply(const bson_t *reply, const struct error *err) {
   return bson_iter_find(&code, "code") && BSON_ITER_HOLDS_INT32(&code) ? bson_iter_int32(&code) : 0;
 }
 
-// Drivers try again, a write or a whole transaction, only when the server says so.
+// Returns the error label for `code`, or NULL. Drivers retry a write or a whole transaction only if a label permits it.
 static const char *label_of(const struct node *n, const struct request *r, int32_t code) {
   if (r->autocommit_given) return r->command ? transaction_error_label(r->command, code) : NULL;
   bool retry = error_is_retriable(code) || (code == ERR_CallbackCanceled && n->own->stopping) ||
@@ -120,7 +123,8 @@ static const char *label_of(const struct node *n, const struct request *r, int32
 
 static void append_labels(struct node *n, const struct request *r, bson_t *reply, const struct error *err) {
   if (!r->has_txn_number || doc_has(reply, "errorLabels")) return;
-  if (!err && r->autocommit_given && !(r->command->flags & CMD_ENDS_TRANSACTION)) return; // only its end has a concern
+  // A transaction has a write concern only when it ends, so its other successful commands never need a label.
+  if (!err && r->autocommit_given && !(r->command->flags & CMD_ENDS_TRANSACTION)) return;
   const char *label = label_of(n, r, code_of_reply(reply, err));
   if (!label) return;
   BCON_APPEND(reply, "errorLabels", "[", BCON_UTF8(label), "]");
@@ -138,7 +142,8 @@ static void append_for_daemon(const struct request *r, uint64_t operation_time, 
     doc_append_ts(reply, EVENT_TIME_FIELD, operation_time);
   else if (state->read_time)
     doc_append_ts(reply, READ_TIME_FIELD, state->read_time);
-  if (!r->has_shard_version && !r->autocommit_given) return; // the tools print the replies to their own commands
+  // The tools print the replies to their own commands, so only routed requests and transactions get the next field.
+  if (!r->has_shard_version && !r->autocommit_given) return;
   BSON_APPEND_BOOL(reply, MAJORITY_WAITS_FIELD,
                    state->majority_waits || majority_write_waits(request_node(r)->repl, ""));
 }
@@ -168,7 +173,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   if (!gone) concern_limit_finish(r, reply, err);
   if (n->own->testing && !member_testing_finish(r, reply, &err)) gone = true;
   if (gone) {
-    bson_reinit(reply); // there is nobody to answer
+    bson_reinit(reply); // the connection is being closed, so no reply is sent
     return;
   }
   append_labels(n, r, reply, err);
@@ -182,7 +187,8 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
     // gives MongoDB's order, unless the operation was killed.
     if (!n->own->stopping && !client_is_daemon(r)) (void)op_yield(r->op, NULL);
   }
-  if (!repl_config(n->repl) || n->own->standalone) return; // no clock before the set is initiated, or without one
+  // A standalone server reports no cluster time, and neither does a set that is not initiated yet.
+  if (!repl_config(n->repl) || n->own->standalone) return;
   if (!err && reports_write_position(r)) repl_append_write_position(n->repl, reply);
   cluster_clock_append(&n->clock, reply);
   uint64_t ts = request_operation_time(r, !err);

@@ -1,4 +1,4 @@
-// The fibers that do a member's own work, from their start until the member stops.
+// Starts the fibers that run a member's background work, and ends them when the member stops.
 #include <stdlib.h>
 
 #include "common/base/buf.h"

@@ -7,18 +7,19 @@
 
 // --- ddl ---
 bool create_run(struct request *r, bson_t *reply, struct error *err);
-// err: which option is not supported, or cannot be.
+// Checks the options of a create command. Fails if an option is unsupported or invalid.
 bool create_options_check(struct arena *a, const char *ns, const bson_t *body, struct error *err);
-// Whether the collection has the options of this `create`. err NamespaceExists.
+// Checks that the existing collection has the options of this create command. Fails with NamespaceExists otherwise.
 bool create_is_same(struct arena *a, const struct collection *there, const bson_t *command, struct error *err);
 bool drop_run(struct request *r, bson_t *reply, struct error *err);
 bool drop_database_run(struct request *r, bson_t *reply, struct error *err);
 bool rename_collection_run(struct request *r, bson_t *reply, struct error *err);
 bool coll_mod_run(struct request *r, bson_t *reply, struct error *err);
 bool create_indexes_run(struct request *r, bson_t *reply, struct error *err);
-// The same without waiting for the builds: where there are any, it answers `builds`.
+// Works like create_indexes_run(), but does not wait for the builds. If there are any, the reply lists them in
+// `builds`.
 bool declare_indexes_run(struct request *r, bson_t *reply, struct error *err);
-// Waits for such `builds`, if the command has any, and for its write concern.
+// Waits for the index builds in the command's `builds` field, if it has one, and then for its write concern.
 bool await_definition_run(struct request *r, bson_t *reply, struct error *err);
 bool drop_indexes_run(struct request *r, bson_t *reply, struct error *err);
 bool list_indexes_run(struct request *r, bson_t *reply, struct error *err);

@@ -65,7 +65,8 @@ void concern_limit_finish(struct request *r, bson_t *reply, const struct error *
   bool timed_out = err && err->code == ERR_WriteConcernFailed && state->limit_ms;
   if (!r->conn || (!timed_out && (err || !state->unconfirmed))) return;
   if (!timed_out && client_is_daemon(r)) BSON_APPEND_BOOL(reply, UNCONFIRMED_FIELD, true);
-  // Drivers take this form for an unknown outcome. A router needs the error, because it records the outcome.
+  // Drivers treat ok: 1 with a writeConcernError as an unknown outcome. A router needs the error itself, because it
+  // records the outcome.
   if (timed_out && r->command->flags & CMD_ENDS_TRANSACTION && !client_is_daemon(r)) {
     bson_reinit(reply);
     reply_ok(reply);

@@ -14,7 +14,7 @@ static bool may_lead_to_change(const struct request *r) {
 
 static bool must_wait(const struct request *r) {
   if (r->autocommit_given) return r->starts_transaction; // the later statements use the snapshot of the first
-  if (command_is(r->command, TRAIT_WRITES_DOCUMENTS)) return false; // batch_wait() does it
+  if (command_is(r->command, TRAIT_WRITES_DOCUMENTS)) return false; // batch_wait() waits for these commands
   return !operation_concern(r->op)->unconfirmed;                    // such an operation may not write again
 }
 

@@ -1,4 +1,4 @@
-// Small readers and holders that the node's commands share.
+// Small helpers that the node's commands share. They read optional fields and tie resources to an arena.
 #include "common/node/internal.h"
 
 #include "common/base/arena_held.h"

@@ -15,15 +15,15 @@ struct opcounters {
   int64_t insert, query, update, remove, getmore, command;
 };
 
-// The node's state that no daemon looks at.
+// The part of a node's state that the daemons do not access.
 struct node_private {
   const struct node_options *options;
-  struct repl_hooks repl_hooks; // the daemon's
+  struct repl_hooks repl_hooks; // the daemon's own replication hooks
   struct arena *arena;          // lives as long as the node
   const char *dbpath;
   struct map *creating;  // local.c: ns -> collections whose creation is proposed and not applied yet
-  struct map *reserved;  // local.c: places that a write has locked
-  uint64_t reserved_for; // in this entry (write_entry()); 0 = none
+  struct map *reserved;  // local.c: the documents that a write has locked
+  uint64_t reserved_for; // the entry (write_entry()) that holds the locks in `reserved`; 0 = none
   struct map *usage;     // usage.c: collection uuid -> operations and their latencies
   struct map *builds;    // index_build.c: collection uuid -> running builds
   struct event builds_changed;
@@ -40,8 +40,8 @@ struct node_private {
   struct member_testing *testing;    // tools/member_testing.h; NULL unless an application is being tested
   const bson_t *initial_root;        // users/initial_root.h
   struct event fiber_ended;
-  size_t fibers;                       // of the node's own background work
-  const struct initiation *initiation; // of --initiate; NULL = without it
+  size_t fibers;                       // the number of running background fibers
+  const struct initiation *initiation; // the state of --initiate; NULL without that option
   struct opcounters ops;
   int64_t query_stats_rate;                 // parameter internalQueryStatsRateLimit
   int64_t default_max_time_ms, fsync_locks; // diagnostics/maintenance.h
@@ -50,7 +50,7 @@ struct node_private {
   int64_t started_wall_ms;
   struct topology topology; // hello.c
   struct rw_defaults defaults;
-  bson_t *hello;   // what it says of the set in this topology version; NULL = nothing yet
+  bson_t *hello;   // the replica set's part of the hello reply in this topology version; NULL = not built yet
   bool standalone; // node_options.h
   bool stopping;
 };
@@ -75,16 +75,18 @@ bool node_await_times(struct request *r, struct error *err); // Performs only th
 
 // Performs the version check (hooks.enter). *out lives in `a`, and the access ends when `a` is freed. May yield.
 bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out, struct error *err);
-// The time of a snapshot that a command reads outside of transactions, which its reply names; 0 = none.
+// Returns the time of the snapshot that a command reads outside a transaction, or 0 if there is none. The reply reports
+// this time.
 uint64_t node_snapshot_time(const struct request *r, const struct access *x);
 // Lets `x` read the current overlay until `a` is freed or reset, and returns that overlay or NULL. node_enter() does this
 // for a client's local read. Does not yield.
 struct overlay *node_attach_overlay(struct request *r, struct arena *a, struct access *x);
-// In the uninterrupted step that acts: is what node_enter() said still so?
+// Checks that the result of node_enter() still holds. Do not yield between this call and the action that depends on it.
 bool node_still(struct node *n, const struct access *x, bool write, struct error *err);
-void node_leave(struct node *n, struct access *x); // before its arena goes; harmless twice
-// Waits as the request's write concern asks after a write at log position `index`; a failure is appended to the reply
-// as writeConcernError. Called when nothing else of the reply can fail any more.
+// Ends the access before its arena is freed. A second call does nothing.
+void node_leave(struct node *n, struct access *x);
+// Waits for the request's write concern after a write at log position `index`. A failure is appended to the reply as
+// writeConcernError. Call it last, when no other part of the command can fail.
 void node_write_concern(struct request *r, uint64_t index, bson_t *reply);
 // Refuses namespaces that clients may not write to.
 bool node_writable_namespace(const struct request *r, const char *ns, struct error *err);
@@ -93,17 +95,17 @@ bool node_writable_namespace(const struct request *r, const char *ns, struct err
 const bson_t *iter_child(struct arena *a,
                          const bson_iter_t *it); // view of an embedded document or array; {} for others
 const bson_t *value_child(struct arena *a, const bson_value_t *v);
-// A field that must be a document (or, with `array`, an array) when it is there. *out NULL = not there.
+// Reads an optional field that must be a document, or an array if `array` is set. Sets *out to NULL if it is absent.
 bool optional_doc(struct arena *a, const bson_t *doc, const char *field, bool array, const bson_t **out,
                   struct error *err);
-// A field that must be a number >= 0 when it is there.
+// Reads an optional field that must be a number >= 0.
 bool optional_count(const bson_t *doc, const char *field, int64_t *out, struct error *err);
-// An error met in the documents says during what work (NULL: nothing). Those that callers act on stay as they are.
-// Returns false.
+// Adds the name of the failed work to the message of an error that a document has caused, and returns false. It leaves
+// the error unchanged if `work` is NULL, or if callers act on the error's code.
 bool failed_during(struct error *err, const char *work);
-// Runs unref on the collection when the arena goes, and references it now.
+// Takes a reference to the collection, and releases it when the arena is freed.
 struct collection *collection_hold(struct arena *a, struct collection *c);
-// An arena that goes with `parent`, for memory that is reset row by row.
+// Returns an arena that is freed with `parent`. Use it for memory that is reset for each row.
 struct arena *arena_child(struct arena *parent);
 
 // --- admission.c: the dispatcher's hooks ---
@@ -111,11 +113,11 @@ bool node_admit(void *daemon, struct request *r, struct error *err);
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err);
 
 // --- replication/hello.c ---
-void node_topology_check(struct node *n); // bumps the topology version when hello says something else now
+void node_topology_check(struct node *n); // Raises the topology version if the hello reply has changed.
 
 // --- local.c ---
 void local_role_changed(struct node *n); // forgets creations that were proposed
-void local_applied(struct node *n);      // an entry was: maybe one that creates
+void local_applied(struct node *n); // Call it after an entry is applied, because the entry may create a collection.
 void local_free(struct node *n);
 
 // --- diagnostics/usage.c: usage counters of collections and indexes ---
@@ -124,14 +126,15 @@ void usage_count(struct node *n, const uint8_t uuid[16], enum usage_kind kind, i
 enum {
   USAGE_SCANS = INT32_MAX,
   USAGE_TAILS = INT32_MAX - 1
-}; // as an index_id: scans without one; the tailable of them
+}; // Special values of index_id, which count all collection scans and the tailable ones.
 void usage_count_index(struct node *n, const uint8_t uuid[16], uint32_t index_id);
 void usage_latency_stats(struct node *n, const uint8_t uuid[16], bool histograms, bson_t *out);
 int64_t usage_index_ops(struct node *n, const uint8_t uuid[16], uint32_t index_id);
 void usage_free(struct node *n);
 
 // --- indexes/index_build.c ---
-void index_builds_resume(struct node *n); // after a step-up: goes on with what an earlier primary left unfinished
+// Resumes the builds that an earlier primary left unfinished. Call it after a step-up.
+void index_builds_resume(struct node *n);
 
 // --- diagnostics/server_status.c ---
 void node_append_server_info(const struct node *n, bson_t *out); // {host, port, version, gitVersion}

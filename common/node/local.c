@@ -1,9 +1,10 @@
 // A node's own reads and writes. See local.h.
 //
-// A collection that a local_put() creates is not in the store until its entry is applied. Until then further puts find
-// it in `creating`, with the rids that were given out, and every entry that puts something into it creates it as well:
-// the first one may never have been proposed. Where it is there already, creating it does nothing. A change of role
-// empties the list: what was proposed under it may be lost.
+// A collection that local_put() creates is not in the store until its entry is applied. Until then, later puts find it
+// in `creating`, which also tracks the record ids that were assigned. Every entry that puts a document into the
+// collection also creates it, because the first entry may never be proposed. Creating a collection that exists has no
+// effect.
+// A change of role empties `creating`, because the entries that were proposed in the old role may be lost.
 #include "common/node/local.h"
 
 #include <stdlib.h>
@@ -80,7 +81,7 @@ struct creating {
   uint32_t file;
   int64_t next_rid;
   uint32_t next_index;
-  uint64_t entry; // the last one that creates it (write_entry())
+  uint64_t entry; // the last entry that creates the collection (write_entry())
 };
 
 static void free_spot(void *value);
@@ -117,15 +118,15 @@ static struct creating *creating_new(struct node *n, const char *ns) {
   return k;
 }
 
-// Before anything else that the entry does to the collection.
+// Adds the collection's creation to the entry, once. Call it before the entry's other changes to the collection.
 static void create_first(struct write *w, struct change_list *l, struct creating *k) {
   if (k->entry == write_entry(w)) return;
   k->entry = write_entry(w);
   change_create(l, k->shape.uuid, k->shape.ns, k->shape.options, k->file, k->shape.shard_key, k->shape.options);
 }
 
-// Where a namespace's documents go: to the collection, when it is applied (c), or to what creates it (k). A collection
-// that was in `creating` takes over its counters, because entries with these rids may still be on their way.
+// The destination of a namespace's documents: the applied collection (c), or its pending creation (k). A collection
+// that was in `creating` inherits its counters, because entries that use those record ids may not be applied yet.
 struct target {
   struct collection *c;
   struct creating *k;
@@ -146,15 +147,16 @@ static bool end_creation(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-// Not when somebody asks: the collection may be dropped by then, and what is created under its name is another one.
+// Removes the applied collections from `creating`. This cannot wait for the next lookup, because by then the collection
+// may have been dropped, and a new collection with its name is a different one.
 void local_applied(struct node *n) {
   if (map_count(n->own->creating)) map_each(n->own->creating, end_creation, n);
 }
 
 // --- writing ---
 
-// A document's place, as this write sees it. The places that a write has locked, put or deleted and not proposed yet
-// are kept in `reserved`: it has their locks and may change them again.
+// A document's location, as this write sees it. `reserved` keeps the spots that a write has locked, put or deleted but
+// not yet proposed. The write holds their locks, so it may change them again.
 struct spot {
   const char *ns;
   bson_value_t id;
@@ -169,7 +171,7 @@ static void free_spot(void *value) {
   free(s);
 }
 
-// Empties `reserved` when it is of another entry, whose locks are not this one's.
+// Empties `reserved` if it belongs to another entry, because this entry does not hold those locks.
 static void use_reserved(struct node *n, struct write *w) {
   struct node_private *own = n->own;
   if (own->reserved_for == write_entry(w)) return;
@@ -183,7 +185,7 @@ static void spot_key(struct buf *to, const char *ns, const bson_value_t *id) {
   buf_add(to, ns, strlen(ns));
 }
 
-// A document that is there is locked by its rid, as statements do it; a new one by its _id.
+// Locks an existing document by its record id, as statements do, and a new document by its _id.
 static bool lock_spot(struct node *n, struct write *w, struct spot *s) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct target t = find_target(n, s->ns);
@@ -225,7 +227,7 @@ static bool relock_one(void *ctx, const void *key, size_t len, void *value) {
   return l->all = lock_spot(l->node, l->w, value);
 }
 
-// A wait frees the locks that have no changes yet: all of them are taken again.
+// A wait releases the locks under which nothing has been changed yet, so each round takes all locks again.
 bool local_lock(struct operation *op, struct node *n, struct write *w, const char *ns, const bson_value_t *id,
                 struct error *err) {
   use_reserved(n, w);
@@ -246,14 +248,14 @@ bool local_lock(struct operation *op, struct node *n, struct write *w, const cha
   }
 }
 
-// From here on others see the collection: the _id that lock_spot() could not lock yet is locked now.
+// Locks the _id that lock_spot() could not lock, because other writes can see the new collection from now on.
 static void lock_new_id(struct write *w, const struct creating *k, const bson_value_t *id) {
   struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
   key_append(&b, id, false);
   (void)write_lock_unique(w, &k->shape, 0, (struct key){b.data, b.len});
 }
 
-// Where a put goes, when the document is not there yet.
+// Chooses the file and the record id of a document that does not exist yet.
 static void place_new(struct node *n, struct write *w, struct spot *s) {
   struct target t = find_target(n, s->ns);
   if (!t.c && !t.k) t.k = creating_new(n, s->ns);

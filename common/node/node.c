@@ -1,8 +1,8 @@
 // Starts and stops a replica-set member that serves documents.
 //
-// Start: the data directory, the log (which replays), the command table, the port; after that the member serves. A
-// timer fiber commits and checkpoints the store every 100 ms and ends idle cursors. Stop undoes it in the opposite
-// order; on the way every running command ends with InterruptedAtShutdown.
+// A start opens the data directory, replays the log, builds the command table and then listens on the port. A timer
+// fiber commits and checkpoints the store every 100 ms, and it ends idle cursors. A stop undoes these steps in reverse
+// order, and it ends every running command with InterruptedAtShutdown.
 #include "common/node/node.h"
 
 #include "common/base/clock.h"
@@ -60,7 +60,7 @@ enum {
   TICK_MS = 100,
   CURSOR_SWEEP_MS = 4000,
   DEFAULTS_MS = 1000,
-  SHUTDOWN_GRACE_MS = 5000, // for replies on their way out
+  SHUTDOWN_GRACE_MS = 5000, // the time allowed for sending the remaining replies
   OPLOG_MB = 256,
   RECORDS_TIMEOUT_MS = 60000,
 };
@@ -120,7 +120,7 @@ static void tick(struct operation *op, void *arg) {
   }
 }
 
-// On the set's primary, which may be another member.
+// Runs a command for the session records on the set's primary, which may be another member.
 static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command, const bson_t **reply,
                               struct error *err) {
   struct node *n = ctx;
@@ -160,7 +160,7 @@ static void on_stepping_up(struct operation *op, void *ctx) {
   struct node *n = ctx;
   store_reset_counters(n->store);
   local_role_changed(n);
-  transactions_tick(n); // what is left of an earlier term lets go of its locks
+  transactions_tick(n); // ends the transactions of earlier terms, which releases their locks
   if (!n->own->stopping) prepared_restore(op, n);
   const struct repl_hooks *h = &n->own->repl_hooks;
   if (h->stepping_up) h->stepping_up(op, h->ctx);
@@ -203,7 +203,8 @@ static void on_replaced(void *ctx) {
   local_role_changed(n);
   transactions_store_replaced(n);
   late_index_reset(n->own->late_index);
-  validators_free(n->own->validators); // the new data count their generations anew
+  // The new data has its own generation numbers, so the cached validators cannot be matched to it.
+  validators_free(n->own->validators);
   n->own->validators = validators_new();
   const struct repl_hooks *h = &n->own->repl_hooks;
   if (h->replaced) h->replaced(h->ctx);
@@ -379,7 +380,7 @@ void node_stop(struct operation *op, struct node *n) {
   maintenance_stop(n);
   if (n->server) server_stop_accepting(n->server);
   if (n->server) server_close(op, n->server, ERR_InterruptedAtShutdown, SHUTDOWN_GRACE_MS);
-  maintenance_stop(n); // of an fsync that was just taking it
+  maintenance_stop(n); // releases the lock of an fsync that was still acquiring it during the first call
   node_end_background(op, n);
   if (n->own->testing) member_testing_stop(n);
   cursors_free(n);

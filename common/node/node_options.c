@@ -1,4 +1,4 @@
-// What a node takes from its command line. See node_options.h.
+// See node_options.h.
 #include "common/node/node_options.h"
 
 #include <stdlib.h>
@@ -45,7 +45,7 @@ bool node_options_check(const char *program, const struct options *o, struct err
   return check_role(program, o, err);
 }
 
-// The words of a list option, also those joined by commas.
+// Returns the values of a list option, and splits each of them at commas.
 static const char **split_list(struct arena *a, const struct options *o, const char *name, size_t *n) {
   size_t given;
   const char *const *list = options_list(o, name, &given);

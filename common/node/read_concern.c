@@ -1,12 +1,12 @@
-// What a read waits for, by its read concern.
+// Performs the waits that a read's read concern requires.
 #include "common/node/internal.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/writes/confirm.h"
 #include "common/repl/writes/majority_point.h"
 
-// What a reader sees at a time is complete once an entry of that time or later is applied.
-// invariant: an *entry*: a clock alone does not outlive this primary, and a successor whose clock is behind would write
-// below a time that was read.
+// Waits until an entry with time `ts` or later is applied, because only then is the data at `ts` complete.
+// invariant: the wait is for an entry, and not for the clock. The clock does not outlive this primary, so a successor
+// whose clock is behind could otherwise write below a time that was already read.
 static bool wait_for_time(struct request *r, const char *field, uint64_t ts, struct error *err) {
   struct node *n = request_node(r);
   if (ts <= n->clock.time) return !ts || repl_wait_applied(r->op, n->repl, ts, err);
@@ -21,8 +21,8 @@ bool node_await_times(struct request *r, struct error *err) {
          wait_for_time(r, "atClusterTime", r->at_cluster_time, err);
 }
 
-// All applied data is committed. A primary also makes sure that it still is one, except for a client that accepts
-// rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
+// All applied data is committed, so a primary only has to confirm that it is still the primary. It skips this for a
+// client that accepts rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
 static bool confirm_committed_read(struct request *r, struct error *err) {
   struct repl *repl = request_node(r)->repl;
   // On a healthy set, the secondaries then report their progress before they confirm the primary.
@@ -43,11 +43,11 @@ bool node_read_concern(struct request *r, struct error *err) {
   if (r->time_is_guess && repl_last_applied(n->repl).ts > r->at_cluster_time)
     return error_set(err, ERR_SnapshotUnavailable, "There are writes after the time that was chosen for the snapshot");
   if (!overlay_covers_time(n->repl, r) && !node_await_times(r, err)) return false;
-  if (r->transaction) return true; // its end makes sure that this was the primary
+  if (r->transaction) return true; // the end of the transaction confirms that this member was the primary
   switch (r->read_level) {
   case LEVEL_SNAPSHOT:
     if (r->at_cluster_time) return true;
-    // A router names the time: each shard would have another one.
+    // The router must choose the time, because each shard would choose a different one.
     if (r->has_shard_version || r->has_database_version)
       return error_set(err, ERR_InvalidOptions,
                        "read concern level 'snapshot' is not supported without atClusterTime on a sharded cluster");

@@ -1,7 +1,7 @@
 // Cluster-wide defaults of read and write concern: setDefaultRWConcern and getDefaultRWConcern.
 //
-// They are a document of config.settings: on a config server for its cluster (routers read it and add what it says to
-// what they send), on a plain replica set for its own clients. A shard of a cluster has none.
+// The defaults are a document in config.settings. A config server stores them for its cluster, whose routers read them
+// and add them to their requests. A plain replica set stores them for its own clients. A shard has none.
 #include "common/node/rw_defaults.h"
 
 #include <string.h>
@@ -51,7 +51,7 @@ static bool check_write_default(const bson_t *concern, const bson_t *before, str
          error_set(err, ERR_BadValue, "Unacknowledged write concern is not suitable for the default write concern");
 }
 
-// Takes over what is given, keeps what is not, leaves out what is given as {}.
+// Appends the `given` concern, or keeps the one in `before` if none is given. An empty document removes the default.
 static void append_part(bson_t *to, const char *name, const bson_t *given, const bson_t *before) {
   bson_t old;
   if (given && !bson_empty(given))
@@ -97,7 +97,7 @@ bool set_rw_defaults_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// --- telling ---
+// --- reporting ---
 
 void rw_defaults_append(const struct node *n, const bson_t *doc, bson_t *reply) {
   bson_t part;
@@ -142,17 +142,17 @@ bool rw_defaults_has_write_concern(struct node *n, struct arena *a) {
   return doc_has(stored(n, a), "defaultWriteConcern");
 }
 
-// --- using, on a plain replica set ---
+// --- applying the defaults on a plain replica set ---
 
 void rw_defaults_load(struct node *n) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  if (strcmp(n->program, "shardd") != 0 || !n->repl) return; // a config server's are for its cluster
+  if (strcmp(n->program, "shardd") != 0 || !n->repl) return; // a config server's defaults are applied by the routers
   const bson_t *doc = stored(n, a);
   struct rw_defaults *d = &n->own->defaults;
   bson_t part;
   bson_destroy(d->write);
   *d = (struct rw_defaults){0};
-  if (is_shard(n, a)) return; // its router has added them
+  if (is_shard(n, a)) return; // the router has already added the defaults
   if (doc_doc(doc, "defaultWriteConcern", &part)) {
     d->write = bson_copy(&part);
     BSON_APPEND_UTF8(d->write, "provenance", "customDefault");

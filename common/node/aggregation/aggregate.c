@@ -1,4 +1,4 @@
-// The aggregate command: a plan answers the leading $match and $sort, the pipeline does the rest.
+// The aggregate command. A query plan executes the leading $match and $sort, and the pipeline runs the other stages.
 #include "common/node/aggregation/collection_source.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/crud/crud.h"
@@ -39,10 +39,10 @@ struct aggregation {
   struct variables *vars;
   struct pipeline *pipeline;
   const struct pipeline_host *host; // NULL unless the pipeline reads other collections
-  struct operation *op;             // of the command that pulls now
-  bool own_source;                  // the first stage makes its own documents
-  bson_iter_t made;                 // over them
-  struct arena *row;                // the present one of them
+  struct operation *op;             // the operation of the command that is currently reading results
+  bool own_source;                  // the first stage generates its own documents
+  bson_iter_t made;                 // iterates over the generated documents
+  struct arena *row;                // holds the current generated document
 };
 
 struct reading *aggregation_reading(struct aggregation *g) {
@@ -75,7 +75,8 @@ static void end_cursor(void *daemon, int64_t id) {
   cursor_end(daemon, id);
 }
 
-// This member reads its own collections only: a router keeps such stages to itself.
+// Returns the host through which stages read other collections. It reads only this member's data, because a router runs
+// such stages itself.
 static const struct pipeline_host *own_collections(struct request *r, struct arena *a, const bson_t *command,
                                                    struct aggregation *g) {
   struct node *n = request_node(r);
@@ -100,7 +101,7 @@ bool file_md5_on_member(struct request *r, bson_t *reply, struct error *err) {
   return file_md5_run(r, foreign_reads_new(r->op->arena, r, &o), reply, err);
 }
 
-// The documents of $collStats, $currentOp...: all at once, they are few.
+// Opens a stage such as $collStats or $currentOp. These stages have few documents, so all are generated at once.
 static bool open_initial(struct request *r, struct arena *a, const char *ns, const char *stage,
                          const bson_value_t *argument, struct variables *vars, struct aggregation *g,
                          struct error *err) {
@@ -117,7 +118,8 @@ static bool open_initial(struct request *r, struct arena *a, const char *ns, con
   return true;
 }
 
-// The field that $geoNear measures by: that of the only 2d index, else of the only 2dsphere one.
+// Returns the field from which $geoNear measures distances. It is the field of the only 2d index, or else of the only
+// 2dsphere index.
 static const char *field_of_places(const struct collection *c, struct error *err) {
   static const char *const types[] = {"2d", "2dsphere"};
   for (size_t t = 0; t < sizeof types / sizeof *types; t++) {
@@ -176,7 +178,8 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   q->filter = leading_filter(a, r, ns, g->pipeline, err);
   if (!q->filter) return false;
   q->options.let = random_seed_add(a, q->filter, let);
-  work_yields(r->op, q->options.budget, NULL, NULL); // the command is its own
+  // The parser may yield, because `command` is the aggregation's own copy.
+  work_yields(r->op, q->options.budget, NULL, NULL);
   q->match = match_parse(a, q->filter, &q->options, err);
   work_rests(q->options.budget);
   if (!q->match || !query_parse_hint(a, command, q, err)) return false;
@@ -229,7 +232,7 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (!vars) return false;
   variables_collate(vars, collation);
-  work_yields(r->op, variables_budget(vars), NULL, NULL); // for what the first stage evaluates
+  work_yields(r->op, variables_budget(vars), NULL, NULL); // lets the expressions of the first stage yield
   g->pipeline = (r->has_shard_version ? pipeline_parse_part : pipeline_parse)(a, stages, vars, err);
   if (!g->pipeline) return false;
   pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));
@@ -238,7 +241,8 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   struct optimize_options o = {.knows_collation = true, .has_plain_ids = c && !collection_time_series(c, &series)};
   if (!pipeline_optimize(g->pipeline, o, err)) return false;
   if (pipeline_reads_others(g->pipeline)) {
-    if (r->transaction && !transaction_view(r->transaction, r, err)) return false; // only this request names its time
+    // Open the transaction's view now, because only this request specifies its snapshot time.
+    if (r->transaction && !transaction_view(r->transaction, r, err)) return false;
     g->host = own_collections(r, a, command, g);
     pipeline_set_host(g->pipeline, g->host);
   }
@@ -250,7 +254,7 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
 static bool open_source(struct request *r, struct arena *a, const char *ns, struct aggregation *g, struct error *err) {
   bson_value_t argument;
   const char *stage = pipeline_initial_stage(g->pipeline, &argument);
-  bool of_records = stage && !strcmp(stage, "$listSessions"); // which it filters
+  bool of_records = stage && !strcmp(stage, "$listSessions"); // this stage only filters the stored session records
   if (of_records && strcmp(ns, "config." SESSIONS_COLLECTION) != 0) return sessions_only_there(err);
   if (stage && !of_records) return open_initial(r, a, ns, stage, &argument, g->vars, g, err);
   if (strstr(ns, ".$cmd.aggregate")) {
@@ -264,7 +268,7 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
   return parse_aggregation(r, a, command, ns, out, err) && open_source(r, a, ns, *out, err);
 }
 
-// aggregate: "coll", or 1 for stages that need no collection.
+// Returns the namespace of the `aggregate` field. Its value is a collection name, or 1 for stages that need none.
 const char *aggregate_namespace(const struct request *r, const bson_iter_t *first, struct arena *a, struct error *err) {
   if (BSON_ITER_HOLDS_UTF8(first)) {
     const char *ns = arena_printf(a, "%s.%s", r->db, bson_iter_utf8(first, NULL));

@@ -90,7 +90,7 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
     }
     if (c) collection_stats(c, &stats);
     doc_append_num(out, "count", stats.count);
-  } else { // queryExecStats: the pipeline's parser knows no other
+  } else { // queryExecStats, the only other option that the pipeline's parser accepts
     int64_t total = c ? usage_index_ops(n, c->uuid, USAGE_SCANS) : 0;
     bson_t *doc = DOC_BEGIN(out, name);
     BCON_APPEND(doc, "collectionScans", "{", "total", BCON_INT64(total), "nonTailable",
@@ -167,7 +167,7 @@ static bool local_sessions(struct stage_request *s, struct error *err) {
   return true;
 }
 
-// Plans are chosen by rule, and none is kept.
+// Returns no documents, because there is no plan cache. It only checks that the collection exists.
 static bool plan_cache_stats(struct stage_request *s, struct error *err) {
   enum { NO_COLLECTION = 50933 };
   struct access *access;

@@ -13,7 +13,8 @@ static bool command(struct operation *op, void *daemon, const char *db, const bs
   repl_hello(n->repl, answer);
   const char *primary = doc_str(answer, "primary", NULL);
   if (!primary) return error_set(err, ERR_NotWritablePrimary, "not primary, and none is known to write to");
-  bson_t *own = arena_bson(op->arena); // the session is the client's, this connection is not
+  // Omit lsid, because the session belongs to the client, and this connection to the primary does not.
+  bson_t *own = arena_bson(op->arena);
   bson_copy_to_excluding_noinit(body, own, "lsid", NULL);
   return remote_call(op, n->remotes, primary, &(struct remote_command){.db = db, .body = own}, reply, err);
 }

@@ -70,7 +70,7 @@ void clustered_append(struct arena *a, const bson_t *command, bson_t *options) {
     BSON_APPEND_INT64(options, "expireAfterSeconds", seconds);
 }
 
-// seconds < 0: none.
+// Returns a copy of `doc` with the given expireAfterSeconds, or without that field if `seconds` is negative.
 static const bson_t *with_expiry(struct arena *a, const bson_t *doc, const char *before, int32_t seconds) {
   bson_t *out = arena_bson(a);
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {

@@ -1,18 +1,20 @@
-// Clustered collections: their _id index is the order in which they are read, and the only one that they show of _id.
+// Clustered collections. Their documents are read in the order of the _id index, which they report as their clustered
+// index and not as a separate index.
 #ifndef SHARDLET_NODE_CLUSTERED_H
 #define SHARDLET_NODE_CLUSTERED_H
 
 #include "common/node/node.h"
 
-// `clusteredIndex` and `expireAfterSeconds` of a create command.
+// Checks the `clusteredIndex` and `expireAfterSeconds` options of a create command.
 bool clustered_check(const bson_t *command, struct error *err);
 void clustered_append(struct arena *a, const bson_t *command, bson_t *options);
 
 // Returns the specification that the _id index of a clustered collection has under these options.
 const bson_t *clustered_id_index(struct arena *a, const struct collection *c, const bson_t *options);
 
-// collMod's expireAfterSeconds: a number or "off". *options and *index (the _id index's spec) as they will be;
-// untouched where nothing changes. err InvalidOptions: not a clustered or time series collection.
+// Applies collMod's expireAfterSeconds, which is a number or "off". Sets *options and *index (the specification of the
+// _id index) to their new values if they change. Fails with InvalidOptions unless the collection is clustered or a time
+// series.
 bool clustered_modify(struct arena *a, const struct collection *c, const bson_t *command, const bson_t **options,
                       const bson_t **index, struct error *err);
 

@@ -1,8 +1,8 @@
 // The collMod command: changes of an index, and of a collection's options.
 //
-// An index becomes unique in two steps. With prepareUnique no write adds a duplicate any more; then `unique` looks for
-// those that are there. The range files keep the index as it is: what is unique is for the primary to say, in the
-// catalog.
+// An index becomes unique in two steps. After prepareUnique, no write can add a duplicate. `unique` then searches for
+// the duplicates that already exist. The index in the range files does not change, because uniqueness is recorded in
+// the catalog and enforced by the primary.
 #include <string.h>
 
 #include "common/base/map.h"
@@ -29,15 +29,15 @@
 
 enum { MAX_VIOLATIONS = 100, MAX_VIOLATION_BYTES = 8 << 20 };
 
-// --- what is asked for ---
+// --- parsing the request ---
 
 struct flag {
   bool given, value;
 };
 
 struct index_change {
-  const char *name;  // by which the index is named, or
-  const bson_t *key; // its pattern
+  const char *name;  // identifies the index, unless `key` does
+  const bson_t *key; // the index's key pattern
   struct flag hidden, prepare, unique;
   bool has_expiry;
   int32_t expiry;
@@ -89,7 +89,7 @@ static bool parse_index(struct arena *a, const bson_t *spec, struct index_change
          ttl_seconds(&expiry, true, &out->expiry, err);
 }
 
-// --- whether the index can take it ---
+// --- checking that the index permits the change ---
 
 static const struct index *find_index(struct arena *a, const struct collection *c, const struct index_change *m,
                                       struct error *err) {
@@ -103,7 +103,8 @@ static const struct index *find_index(struct arena *a, const struct collection *
                     doc_text(a, m->key), doc_text(a, i->spec), doc_text(a, beside->spec));
 }
 
-// Between shards nobody looks for duplicates: they have to be on the same one.
+// Checks that the shard key permits a unique index. Shards do not compare their keys with each other, so documents with
+// equal keys must be on the same shard.
 static bool check_prepare(struct ddl *d, const struct collection *c, const struct index *i, struct error *err) {
   struct shard_key key;
   struct arena *a = d->op->arena;
@@ -239,7 +240,8 @@ static bool find_duplicates(struct operation *op, struct collection *c, const st
   return error_extra(err, op->arena, extra);
 }
 
-// *checked: as of which change of the collection there are none; 0 = nobody has asked.
+// Fails if an index that is to become unique has duplicates. Sets *checked to the collection's generation at the start
+// of the check, or to 0 if no check was needed.
 static bool check_duplicates(struct ddl *d, const char *ns, const struct index_change *m, uint64_t *checked,
                              struct error *err) {
   struct collection *c = store_collection(d->node->store, ns);
@@ -258,7 +260,8 @@ static void note(bson_t *reply, const char *old_name, bool old, const char *new_
   BSON_APPEND_BOOL(reply, new_name, new);
 }
 
-// The index as it will be, and what the command answers. NULL: it stays as it is.
+// Returns the new specification of the index, or NULL if it does not change. Appends the old and new values to the
+// reply.
 static const bson_t *changed_spec(struct arena *a, const struct index *i, const struct index_change *m, bson_t *reply) {
   bson_t *made = arena_bson(a);
   int64_t expiry = doc_i64(i->spec, "expireAfterSeconds", -1);
@@ -287,7 +290,7 @@ static void append_as_long(bson_t *to, const bson_t *from, const char *field) {
   if (doc_has(from, field)) BSON_APPEND_INT64(to, field, doc_i64(from, field, 0));
 }
 
-// The index by its name, with what is asked of it; returns what it had instead.
+// Appends the index's name and the requested options to `to`. Returns the values that these options had before.
 static const bson_t *describe_index(struct arena *a, const struct index *i, const bson_t *asked, bson_t *to) {
   bson_t index, *before = arena_bson(a);
   BSON_APPEND_DOCUMENT_BEGIN(to, "index", &index);
@@ -301,7 +304,7 @@ static const bson_t *describe_index(struct arena *a, const struct index *i, cons
   return before;
 }
 
-// For change streams: what the command asks for, and what there was.
+// Logs the `modify` event for change streams, with the requested changes and the previous options.
 static void announce(struct ddl *d, struct write *w, const struct collection *c, const struct index *i,
                      const bson_t *command) {
   static const char *const fields[] = {
@@ -419,7 +422,7 @@ static bool change_all(struct ddl *d, struct coll_mod *m, struct error *err) {
   return true;
 }
 
-// What only kinds of collections have that there are none of here.
+// Rejects the options that only views support.
 static bool refuse_others(const bson_t *body, struct error *err) {
   static const struct {
     const char *option, *why;

@@ -27,7 +27,7 @@ bool create_options_check(struct arena *a, const char *ns, const bson_t *body, s
   bool time_series = doc_bool(body, "timeseries", false);
   if (time_series && !time_series_create_options(a, body, &options, err)) return false;
   if (!check_view(body, err)) return false;
-  if (doc_has(body, "viewOn")) return collation_append(a, body, arena_bson(a), err); // and it has no other options
+  if (doc_has(body, "viewOn")) return collation_append(a, body, arena_bson(a), err); // a view has no other options
   for (size_t i = 0; refused_options[i]; i++) {
     bson_iter_t it;
     if (!doc_get(body, refused_options[i], &it) || BSON_ITER_HOLDS_NULL(&it)) continue;

@@ -116,7 +116,7 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
   change_announce(l, what, c->uuid, c->ns, about);
 }
 
-// [{id, spec}] of normalised specs, numbered from 1: _id's index is 0.
+// Normalises the specifications and returns them as [{id, spec}]. The ids start at 1, because the _id index has 0.
 static bool number_indexes(struct arena *a, const bson_t *specs, const bson_t **out, struct error *err) {
   struct bson_array list = {.bson = arena_bson(a)};
   *out = list.bson;

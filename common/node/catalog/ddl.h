@@ -1,27 +1,29 @@
-// Creating and dropping collections and indexes, as the DDL commands and a daemon's own steps do it.
+// Creates and drops collections and indexes, both for the DDL commands and for a daemon's own steps.
 //
-// Every change of a collection's catalog entry is made under the namespace's exclusive lock: all writes proposed before
-// are applied, none is evaluated meanwhile.
+// A collection's catalog entry is changed under the namespace's exclusive lock. The lock guarantees that all earlier
+// writes are applied, and that no write is evaluated during the change. ddl_evaluate.h describes the changes for which
+// the shared lock suffices.
 #ifndef SHARDLET_NODE_DDL_H
 #define SHARDLET_NODE_DDL_H
 
 #include "common/node/node.h"
 
-// Who asks: a request whose version check must still hold when the change is made, or NULL fields for the daemon
-// itself.
+// The context of a DDL change. For a request, the version check must still hold when the change is made. For a daemon's
+// own step, `access` and `command` are NULL.
 struct ddl {
   struct operation *op;
   struct node *node;
   struct access *access; // NULL: no version check
   const bson_t
-      *command;      // whose clientOperationKey is noted with the change (ddl_retries.h); NULL: nobody sends it again
+      // The command whose clientOperationKey is recorded with the change (ddl_retries.h). NULL if it is never retried.
+      *command;
   bool ends_request; // the reply follows the change, so ddl_commit() acts like node_commit_last()
   bool quiet;        // the change is part of an operation on several shards, whose coordinator reports the change event
   bool
       only_if_present; // ddl_create_indexes() changes nothing, and fails with IndexNotFound unless all indexes are ready
   bool
       is_creation; // the change creates the collection or its first indexes, so it does not wait for readers of the name
-  bson_t *builds;  // index builds are described in here instead of waited for; NULL: they are waited for
+  bson_t *builds;  // If set, index builds are listed in this document instead of being awaited.
   uint64_t index;  // out: log position of the last change, for the write concern
   // Runs under the change's locks, just before the change is proposed, and can reject it. It must not yield. May be NULL.
   bool (*may_commit)(struct operation *op, void *ctx, struct error *err);
@@ -30,17 +32,19 @@ struct ddl {
 
 struct collection_spec {
   const char *ns;
-  const uint8_t *uuid;     // NULL: a new one
+  const uint8_t *uuid;     // NULL = generate a new UUID
   const bson_t *options;   // NULL: none
   const bson_t *shard_key; // NULL: not sharded
-  const bson_t *indexes;   // array of specs besides _id's, NULL: none; normalised here
+  const bson_t *indexes;   // an array of specifications, without that of _id, or NULL; they need not be normalised
 };
 
-// What is there of this name: a collection or a view; NULL = nothing.
+// Returns the collection or view with this name, or NULL if there is none.
 struct collection *ddl_namespace(struct store *s, const char *ns);
-// err NamespaceExists (48) when it is there, unless with the same uuid.
+// Creates a collection. Fails with NamespaceExists (48) if the name is taken, unless that collection has the given
+// UUID.
 bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err);
-// Nothing to do when it is not there (*existed false) or has another uuid. uuid NULL: whatever is there.
+// Drops a collection or view. If it does not exist or has another UUID, the call succeeds and sets *existed to false. A
+// NULL `uuid` matches any UUID.
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes, struct error *err);
 // Waits for the writes and transactions that hold a lock on a collection of the database. The caller must keep new ones out.
 bool ddl_await_writers(struct ddl *d, const char *db, struct error *err);
@@ -53,52 +57,56 @@ struct create_indexes_result {
   bool all_existed;
   bool built; // at least one index needed a build, because the collection has documents
 };
-// Declares the indexes that are not there, fills them in slices, waits until all are ready. specs: an array. err
-// DuplicateKey (11000) when documents violate a unique one, which is then removed again.
+// Declares the missing indexes of the array `specs`, builds them in slices, and waits until all are ready. Fails with
+// DuplicateKey (11000) if documents violate a unique index, which is then removed again.
 bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
                         struct error *err);
-// The same as a statement of the transaction that has the write `held`. Only its own drafts get new indexes, before it
-// writes to them.
+// Works like ddl_create_indexes() for a statement of the transaction that owns the write `held`. A transaction can add
+// indexes only to a collection that it is creating, and only before it writes to that collection.
 bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
                            struct create_indexes_result *out, struct error *err);
-// which: a name, a key pattern or an array of names; "*": all but _id's (and, on a sharded collection, the shard
-// key's).
+// Drops the indexes that `which` selects: a name, a key pattern or an array of names. "*" selects all except the _id
+// index and, in a sharded collection, the index of the shard key.
 bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, int32_t *n_was, struct error *err);
 
-// {v: 2, key, name, unique?...} of what a client wrote. err CannotCreateIndex, BadValue... naming what is not
-// supported.
+// Converts a client's index specification to the stored form {v: 2, key, name, unique, ...}. Fails with an error such
+// as CannotCreateIndex or BadValue, whose message names the unsupported part.
 bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **out, struct error *err);
 // Returns a copy of the specification without unknown options, for ignoreUnknownIndexOptions.
 const bson_t *index_spec_known_options(struct arena *a, const bson_t *spec);
 const char *index_name_of(struct arena *a, const bson_t *key); // "a_1_b_-1_c_hashed"
 
-// The command's version check, held to its end.
+// Initializes *d and performs the command's version check, whose result is held until the command ends.
 bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err);
 
-// --- the pieces, for ddl_indexes.c ---
-bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err); // exclusive, checked, atomic
-// Under that lock: an earlier attempt of the same command did it, and answered *reply.
+// --- helpers that ddl_indexes.c also uses ---
+// Makes the write atomic, takes the namespace's exclusive lock, and then checks ddl_may_act().
+bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err);
+// Returns true if an earlier attempt of the same command has made the change, and sets *reply to that attempt's reply.
+// The caller must hold the namespace lock.
 bool ddl_was_done(struct ddl *d, const bson_t **reply);
-bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct error *err); // in the change's own entry
+// Records in the change's own log entry that the command is done.
+bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct error *err);
 bool ddl_may_act(struct ddl *d, struct error *err);
 bool ddl_commit(struct ddl *d, struct write *w, struct error *err);
-// For change streams; what: the event's operationType.
+// Logs an index event for change streams. `what` is the event's operationType.
 void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
                           const bson_t *const *specs, size_t n);
 
 // --- index_build.c ---
 struct index_build;
-// Builds an index that is declared, or joins the build that runs.
+// Starts the build of a declared index, or joins its running build.
 struct index_build *index_build_start(struct node *n, const struct collection *c, uint32_t index_id);
 // Makes the end of the build conflict with transactions (catalog_conflicts.h).
 void index_build_set_conflicts(struct index_build *b);
 bool index_build_wait(struct operation *op, struct index_build *b, struct error *err);
-// The same for those of ddl.builds, {<index id>: collection's UUID, ...}, also on a later primary. err: what has ended
-// one, also before this call.
+// Waits for the builds that ddl.builds lists as {<index id>: <collection's UUID>, ...}. It also works on a later
+// primary. Fails with the error of a failed build, even if that build ended before this call.
 bool index_builds_follow(struct operation *op, struct node *n, const bson_t *builds, struct error *err);
-// Whether an index of the collection is declared and not ready yet.
+// Returns true if the collection has an index that is declared but not ready yet.
 bool index_is_being_built(const struct collection *c);
-// Waits until none is, or the collection is gone. err: a build that does not get on.
+// Waits until the collection has no unfinished index or is dropped. Fails if the wait is interrupted, or if a build
+// fails with an error that the documents did not cause.
 bool index_builds_await(struct operation *op, struct node *n, const uint8_t uuid[16], struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-// The DDL commands: what clients send, on top of ddl.h.
+// The handlers of the DDL commands that clients send. They are built on ddl.h.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -46,7 +46,7 @@ static void await_concern(struct request *r, uint64_t index, bson_t *reply) {
 
 // --- create ---
 
-// One that is there with the same options is what was asked for.
+// Creates the collection. It also succeeds if one with the same options already exists.
 static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *command, const uint8_t *uuid,
                                 bool *created, struct error *err) {
   struct arena *a = d->op->arena;
@@ -85,7 +85,8 @@ bool create_run(struct request *r, bson_t *reply, struct error *err) {
 
 // --- drop, dropDatabase, renameCollection ---
 
-// What the daemons keep their own state in: without it a shard knows no range, and a cluster no shard.
+// Rejects the collections in which the daemons keep their own state. Without them, a shard would not know its ranges,
+// and a cluster would not know its shards.
 static bool not_the_clusters_own(const char *ns, struct error *err) {
   static const char *const own[] = {"config.chunks",
                                     "config.collections",
@@ -225,7 +226,7 @@ static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, 
   *created = ok;
   d->is_creation = ok && !r->has_database_version; // MongoDB's shard creates the indexes in a separate step
   if (ok || err->code != ERR_NamespaceExists) return ok;
-  *err = (struct error){0}; // somebody else was faster
+  *err = (struct error){0}; // a concurrent command has created the collection
   return true;
 }
 
@@ -256,7 +257,8 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
   if (created || !done.all_existed) BSON_APPEND_BOOL(reply, "createdCollectionAutomatically", created);
   commit_quorum_append(r, reply);
   if (done.all_existed) BSON_APPEND_UTF8(reply, "note", "all indexes already exist");
-  // A confirmation waits for at least as much as a coordinated command does.
+  // A request with $_onlyIfPresent confirms that the indexes exist. It waits for the write concern of all applied
+  // entries, so that it guarantees at least as much as a coordinated command.
   if (d.only_if_present && !awaits_earlier_writes(r)) d.index = store_applied(d.node->store);
   await_concern(r, d.index, reply);
   return true;
@@ -283,7 +285,7 @@ bool await_definition_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// '*' or ['*']
+// Returns true for '*' and ['*'].
 static bool names_all(struct arena *a, const bson_value_t *which) {
   bson_iter_t it;
   if (which->value_type == BSON_TYPE_ARRAY && doc_first(value_child(a, which), &it)) {

@@ -9,7 +9,7 @@
 #include "common/node/internal.h"
 
 struct ddl_fence {
-  struct fenced_request *newest; // of the requests that this member awaits
+  struct fenced_request *newest; // the head of the list of requests that this member awaits
   uint64_t sent;
   struct map *lowest_accepted; // the name of a sending shard -> struct ddl_stamp
 };

@@ -102,7 +102,8 @@ static void list_virtual(void *ctx, const bson_t *doc) {
   append_element(l->docs, l->n++, shown);
 }
 
-// Others may run meanwhile: so not while the catalog is walked.
+// Applies the filter to the listed collections. Matching may yield, so it cannot be done while the catalog is
+// traversed.
 static bool filter_listed(struct collections *l, struct error *err) {
   const bson_t *all = l->docs;
   l->docs = arena_bson(l->r->op->arena);
@@ -130,7 +131,8 @@ bool list_collections_run(struct request *r, bson_t *reply, struct error *err) {
   }
   const char *ns = arena_printf(a, "%s.$cmd.listCollections", r->db);
   struct access *access;
-  if (!node_enter(r, a, ns, false, &access, err)) return false; // it is the primary shard that knows all of them
+  // The version check ensures that this is the primary shard, which is the only shard that knows all collections.
+  if (!node_enter(r, a, ns, false, &access, err)) return false;
   l.docs = arena_bson(a);
   list_stored(&l, filter);
   virtual_list(request_node(r), a, r->db, list_virtual, &l);

@@ -1,4 +1,4 @@
-// Rows of commands that were done. See ddl_retries.h.
+// See ddl_retries.h.
 #include "common/node/catalog/ddl_retries.h"
 
 #include "common/base/clock.h"
@@ -7,8 +7,8 @@
 #include "common/node/local.h"
 
 enum {
-  KEPT_MS = 10 * 60 * 1000, // a router gives up long before
-  ONE_IN = 16,              // so many commands look for old rows
+  KEPT_MS = 10 * 60 * 1000, // much longer than a router keeps retrying
+  ONE_IN = 16,              // one in this many commands looks for expired rows
   GRACE_MS = 3 * 60 * 1000, // on the monotonic clock; it also outlasts the retries of a router
   AT_ONCE = 1000,
 };
@@ -70,7 +70,7 @@ bool done_add(struct node *n, struct arena *a, struct write *w, const uint8_t ke
   doc_append_uuid(row, "_id", key);
   BSON_APPEND_DATE_TIME(row, "at", now);
   if (reply) BSON_APPEND_DOCUMENT(row, "reply", reply);
-  // After a step back, the mark would cover the new row.
+  // If the clock has been set back, the mark would include the new row.
   if (now < n->own->done_mark.before_ms) n->own->done_mark = (struct done_mark){0};
   if (key[0] % ONE_IN == 0) expire_rows(n, a, w, now);
   return local_put(n, w, DONE_NS, row, err);

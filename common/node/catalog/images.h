@@ -1,13 +1,13 @@
-// The option changeStreamPreAndPostImages: the collection's log keeps the old version beside each change.
+// The changeStreamPreAndPostImages option, with which the log keeps the old version of a document beside each change.
 #ifndef SHARDLET_NODE_IMAGES_H
 #define SHARDLET_NODE_IMAGES_H
 
 #include "common/base/arena.h"
 #include "common/base/error.h"
 
-// As a command (create, collMod) gives it: {enabled: <bool>}.
+// Checks that the option of a create or collMod command has the form {enabled: <bool>}.
 bool images_check(const char *command, const bson_t *body, struct error *err);
-// A collection's options with the command's one in its place; without it when it is switched off.
+// Returns the collection's options with the command's setting applied. A disabled option is omitted.
 const bson_t *images_options(struct arena *a, const bson_t *options, const bson_t *body);
 
 #endif

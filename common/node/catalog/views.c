@@ -32,7 +32,7 @@ static const char *target_of(struct arena *a, const char *ns, const bson_t *opti
   return arena_printf(a, "%s.%s", namespace_database(a, ns), doc_str(options, "viewOn", ""));
 }
 
-// The stages of a view on a view come behind that one's.
+// Concatenates two pipelines. If a view is defined on another view, the stages of the underlying view come first.
 static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *second) {
   struct bson_array out = {.bson = arena_bson(a)};
   const bson_t *parts[] = {first, second};
@@ -41,7 +41,7 @@ static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *
   return out.bson;
 }
 
-// What a view stands for. err ViewDepthLimitExceeded.
+// Resolves a view to its collection, pipeline and collation. Fails with ViewDepthLimitExceeded.
 static bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out,
                          struct error *err) {
   const struct collection *v = store_view(s, ns);
@@ -77,13 +77,13 @@ bool views_redirect(struct arena *a, struct store *s, const char *ns, struct err
 
 // --- definitions ---
 
-struct graph { // what a definition leads to
+struct graph { // the state of a search through the views that a definition refers to
   struct arena *arena;
   struct store *store;
-  const char *ns;        // the view that is defined
-  const bson_t *options; // by these
+  const char *ns;        // the view that is being defined
+  const bson_t *options; // its new options
   const struct collation *collation;
-  struct map *seen; // name of a view -> int: how deep it was, at most
+  struct map *seen; // name of a view -> int: the greatest depth at which it was visited
   struct error *err;
 };
 
@@ -96,7 +96,7 @@ static bool visit_named(const struct graph *g, const char *db, const bson_value_
          visit(g, arena_printf(g->arena, "%s.%s", db, v->value.v_utf8.str), depth + 1);
 }
 
-// What a stage reads: `from` or `coll`, and what the pipelines in it read.
+// Visits the namespaces that a stage reads: its `from` or `coll`, and those of its nested pipelines.
 static bool visit_stage(const struct graph *g, const char *db, const char *name, const bson_value_t *argument,
                         int depth) {
   static const char *const readers[] = {"$lookup", "$graphLookup", "$unionWith", NULL};
@@ -125,7 +125,8 @@ static bool visit_stages(const struct graph *g, const char *db, const bson_t *st
   return true;
 }
 
-// Views that meet compare strings in one way. A collection's own way does not matter to them.
+// Checks that a referenced view has the same collation as the new view. The default collation of a collection does not
+// affect views.
 static bool check_collation(const struct graph *g, const struct collection *v) {
   const struct collation *other;
   if (!collation_of(g->arena, v->options, &other, g->err)) return false;
@@ -134,8 +135,8 @@ static bool check_collation(const struct graph *g, const struct collection *v) {
                    v->ns);
 }
 
-// Whether all that a view leads to was visited from here or from deeper. Else each way to it would be gone, of which
-// there can be any number.
+// Returns true if the view has already been visited at this depth or a greater one. Without this check the search would
+// follow every path to the view, and there can be any number of paths.
 static bool was_visited(const struct graph *g, const char *ns, int depth) {
   int *deepest = map_gets(g->seen, ns);
   if (deepest && *deepest >= depth) return true;
@@ -165,7 +166,7 @@ static bool visit(const struct graph *g, const char *ns, int depth) {
 static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages, const struct collation *c,
                            struct error *err) {
   bson_value_t argument;
-  bson_t *let = arena_bson(a); // each reader brings their own
+  bson_t *let = arena_bson(a); // placeholders, because each read of the view supplies its own values
   BCON_APPEND(let, "USER_ROLES", "[", "]", "CLUSTER_TIME", BCON_TIMESTAMP(0, 0));
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (!vars) return false;
@@ -192,13 +193,13 @@ bool view_check(struct arena *a, struct store *s, const char *ns, const bson_t *
 
 // --- reading ---
 
-// A transaction's read concern is given once.
+// Returns the command without the fields that start a transaction, because the read concern may be given only once.
 static const bson_t *as_continued(const struct request *r) {
   if (!r->starts_transaction) return r->body;
   return DOC_WITHOUT(r->op->arena, r->body, "readConcern", "startTransaction");
 }
 
-// A router asks by itself what the view leads to.
+// A routed request gets the error instead of an aggregation, because the router resolves the view itself.
 bool views_run(struct request *r, bson_t *reply, struct error *err,
                bool (*run)(struct request *r, bson_t *reply, struct error *err)) {
   struct resolved_view v;
@@ -217,7 +218,7 @@ bool views_run(struct request *r, bson_t *reply, struct error *err,
   return true;
 }
 
-// --- the list ---
+// --- system.views ---
 
 bool views_is_list(const char *ns) {
   const char *dot = strchr(ns, '.');

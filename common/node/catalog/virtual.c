@@ -1,4 +1,4 @@
-// Collections that are made when they are read. See virtual.h.
+// See virtual.h.
 #include "common/node/catalog/virtual.h"
 
 #include <string.h>
@@ -21,20 +21,21 @@ enum { MOST_ENTRIES = 64, MOST_BYTES = 1 << 20 };
 struct virtual_scan {
   struct node *node;
   const struct query *query;
-  struct arena *window; // of the documents that were read and not given yet
+  struct arena *window; // holds the documents that have been read but not returned yet
   const bson_t **docs;
   size_t n, at, bytes;
-  size_t capacity; // of docs, if the scan reads the log
+  size_t capacity; // the capacity of `docs`, if the scan reads the log
   bool backward;
-  uint64_t next, last;   // log indexes still to be read: next..last
-  size_t width;          // of the next window backwards: small at first, for who wants the newest only
-  uint64_t since;        // the filter wants no entry before this time, which is still to be looked for; 0 = none
-  struct sorter *sorter; // for another order than the log's; NULL: none is asked for
+  uint64_t next, last; // log indexes still to be read: next..last
+  // The size of the next window of a backward scan. It starts small, because a reader may want only the newest entry.
+  size_t width;
+  uint64_t since; // The filter's lower bound on the time, until its position in the log has been found. 0 = none.
+  struct sorter *sorter; // sorts into an order other than the log's; NULL if the query needs none
   struct spill spill;
   bool sorted;
   bool done;
   bool tails;
-  struct profile_scan *profile; // fills the window instead of the log; NULL: it is another collection
+  struct profile_scan *profile; // fills the window instead of the log; NULL unless this is system.profile
 };
 
 bool virtual_is(const char *ns) {
@@ -92,14 +93,14 @@ static void turn_around(const bson_t **docs, size_t n) {
 
 static bool open_own(struct virtual_scan *v, struct arena *a, const char *ns, struct error *err) {
   v->n = own_documents_list(v->node, a, ns, &v->docs);
-  v->next = 1; // nothing of the log
+  v->next = 1; // makes next..last empty, so that no log entry is read
   if (v->query->natural < 0) turn_around(v->docs, v->n);
   return !v->query->sort || sort_documents(a, v->query, v->docs, v->n, err);
 }
 
 // --- scanning ---
 
-// 0: neither forwards nor backwards.
+// Returns 1 or -1 if reading the log forwards or backwards gives the query's order, and 0 if neither does.
 static int direction(const struct query *q) {
   bson_iter_t it;
   if (!q->sort) return q->natural < 0 ? -1 : 1;
@@ -147,7 +148,7 @@ struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *n
   if (!virtual_is(ns)) return open_own(v, a, ns, err) ? v : NULL;
   v->window = arena_child(a);
   v->docs = arena_alloc(a, sizeof *v->docs);
-  v->next = 1; // nothing of the log
+  v->next = 1; // makes next..last empty, so that no log entry is read
   if (views_is_list(ns)) {
     v->n = views_list(a, n->store, ns, &v->docs);
     return v;
@@ -197,7 +198,7 @@ static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *en
 static bool read_forward(struct operation *op, struct virtual_scan *v, struct error *err) {
   struct filling f = {.v = v, .until = v->last};
   if (!repl_read_log(op, v->node->repl, v->next, take_entry, &f, err)) return false;
-  if (!v->n) v->next = v->last + 1; // what is left are entries that are no documents
+  if (!v->n) v->next = v->last + 1; // the remaining entries produce no documents
   return true;
 }
 
@@ -221,12 +222,12 @@ static bool fill(struct operation *op, struct virtual_scan *v, struct error *err
     return true;
   }
   if (v->window) arena_reset(v->window);
-  // Where the log does not reach back so far, all of it is read.
+  // If the log does not reach back to `since`, the scan reads all of it.
   if (v->since && !repl_find_time(op, v->node->repl, v->since, &v->next, err) && !op_check(op, err)) return false;
   v->since = 0;
   while (!v->n && v->next <= v->last) {
     repl_log_bounds(v->node->repl, &first, &last);
-    // Backwards, what was cut away meanwhile is simply not there any more.
+    // A backward scan just ends earlier if the log has been truncated in the meantime.
     if (v->backward && first > v->next) v->next = first;
     if (v->next > v->last) break;
     if (first > v->next)
@@ -249,7 +250,7 @@ static bool next_matching(struct operation *op, struct virtual_scan *v, const bs
     }
     const bson_t *next = v->docs[v->at++];
     *err = (struct error){0};
-    work_yields(op, v->query->options.budget, NULL, NULL); // the documents are this scan's own
+    work_yields(op, v->query->options.budget, NULL, NULL); // Matching may yield, because the scan owns these documents.
     if (match_doc(v->query->match, next)) {
       *doc = next;
       return true;
@@ -277,7 +278,7 @@ bool virtual_at_end(const struct virtual_scan *v) {
   return !v->tails && !v->sorter && (v->done || (!v->profile && v->at == v->n && v->next > v->last));
 }
 
-// --- about them ---
+// --- statistics and listing ---
 
 int64_t virtual_count(const struct node *n, const char *ns) {
   uint64_t first, last;

@@ -8,7 +8,7 @@
 #include "common/repl/writes/own_view.h"
 #include "common/repl/writes/unawaited.h"
 
-enum { MAX_OVERLAYS = 4 }; // that can change during one statement; see leave_overlay()
+enum { MAX_OVERLAYS = 4 }; // how often the overlay may change during one statement; see leave_overlay()
 
 void batch_view_begin(struct batch *b) {
   struct batch_view *v = &b->view;

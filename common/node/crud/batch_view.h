@@ -27,11 +27,11 @@ struct batch_view {
   // thus keep reporting their results while a majority is missing, as they do in MongoDB.
   uint64_t unawaited_ts;
   bool sees_overlay;
-  struct overlay *overlay;   // of the current attempt, or NULL; the batch's `plans` holds it
+  struct overlay *overlay;   // the overlay of the current attempt, or NULL; the batch's `plans` holds it
   int overlay_changes;       // how often the current statement has started again because the overlay changed
   struct own_view *own_view; // lasts from one attempt to the next while it is current; may be NULL
-  struct arena *own_arena;   // holds it; NULL until it is needed
-  bool tried_own_view;       // the current statement will not build one
+  struct arena *own_arena;   // holds `own_view`; NULL until it is needed
+  bool tried_own_view;       // the current statement will not build another own view
 };
 
 // Returns true if the attempt has not read the current overlay, or has read an outdated own view. The caller must then

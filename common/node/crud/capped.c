@@ -10,7 +10,8 @@
 #include "common/store/catalog/description.h"
 
 enum { SLICE = 500, SLICE_BYTES = 256 << 10 };
-enum { STEP_EVICTIONS = 2000, STEP_BYTES = 4 << 20 }; // after so many, an insert lets its evictions be applied
+// After this many evictions or bytes, an insert waits until its evictions are applied.
+enum { STEP_EVICTIONS = 2000, STEP_BYTES = 4 << 20 };
 
 // --- options ---
 
@@ -59,13 +60,13 @@ const bson_t *capped_options(struct arena *a, const bson_t *options, const bson_
 
 // --- room for a new document ---
 
-// What the batch knows of the collection while it is the only one that adds to it.
+// The batch's count of the collection's contents. It is valid while no other command adds documents.
 struct capped_room {
-  uint64_t entry; // as of the write's entry of this number
+  uint64_t entry; // the log entry (write_entry()) for which the counts are valid
   int64_t count, bytes;
-  int64_t after;     // rids up to this one are on their way out
-  bool added;        // documents of this entry are in it
-  struct scan *scan; // stands behind `after`, and is saved between statements; NULL = none
+  int64_t after;     // the record ids up to this one are being evicted
+  bool added;        // the counts include documents that this entry adds
+  struct scan *scan; // positioned after `after`, and saved between statements; NULL = none
   struct arena *scan_arena;
 };
 
@@ -95,7 +96,7 @@ static void close_scan(struct capped_room *room) {
   room->scan = NULL;
 }
 
-// The oldest document that stays so far. STEP_DONE and *found false: there is none.
+// Evicts the oldest document that is not being evicted yet. If there is none, it returns STEP_DONE and clears *found.
 static enum step evict_oldest(struct batch *b, struct collection *c, struct capped_room *room, bool *found,
                               struct error *err) {
   if (!room->scan) room->scan = scan_open(room->scan_arena, c, &(struct scan_spec){.by_order = true});
@@ -122,7 +123,8 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
   struct capped_limits most;
   struct capped_room *room = b->capped;
   if (!capped_limits(c, &most) || doc_has(b->r->body, REPLAY_FIELD)) return STEP_DONE;
-  // invariant: one command at a time adds documents. The lock is had, as a session's, by all entries of a write.
+  // invariant: only one command at a time adds documents. The collection's UUID is locked like a session, so all
+  // entries of the write share the lock.
   if (!write_lock_session(b->w, c->uuid)) return STEP_WAIT;
   if (!room) {
     room = b->capped = arena_zalloc(b->op->arena, sizeof *room);
@@ -136,7 +138,7 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
     *room = (struct capped_room){
         .entry = write_entry(b->w), .count = stats.count, .bytes = stats.bytes, .scan_arena = room->scan_arena};
   }
-  write_reserve_locks(b->w); // on the keys of the new document
+  write_reserve_locks(b->w); // keeps the locks on the keys of the new document
   const struct capped_room before = *room;
   bool found = true;
   while (room->count && (room->count >= most.documents || room->bytes + doc->len > most.bytes)) {
@@ -144,7 +146,8 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
       return STEP_WAIT;
     enum step step = evict_oldest(b, c, room, &found, err);
     if (step != STEP_DONE) return step;
-    if (!found && room->added) return STEP_WAIT; // documents of this very command: once they are there
+    // Only this command's own documents are left, and they can be evicted only after they are applied.
+    if (!found && room->added) return STEP_WAIT;
     if (!found) break;
     if (before.count - room->count < SLICE && before.bytes - room->bytes < doc->len) write_extend_entry(b->w);
   }
@@ -157,7 +160,7 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
 
 // --- convertToCapped ---
 
-// Deletes a slice of the oldest documents that are too many. Under the namespace's exclusive lock.
+// Deletes a slice of the oldest documents that exceed the limits. The caller holds the namespace's exclusive lock.
 static bool trim(struct ddl *d, struct write *w, struct collection *c, bool *more) {
   struct capped_limits most;
   struct collection_stats stats;

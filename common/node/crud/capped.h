@@ -1,6 +1,6 @@
-// Capped collections: each new document takes the place of the oldest ones that there is no room for beside it.
+// Capped collections. An insert evicts the oldest documents until the new document fits.
 //
-// Their natural order is that of insertion: documents are put one after the other, by writers that take turns.
+// Their natural order is the order of insertion, because only one command at a time may add documents.
 #ifndef SHARDLET_NODE_CAPPED_H
 #define SHARDLET_NODE_CAPPED_H
 
@@ -9,7 +9,8 @@
 struct capped_limits {
   int64_t bytes, documents; // INT64_MAX = none
 };
-bool capped_limits(const struct collection *c, struct capped_limits *out); // false: it is not capped
+// Returns false if the collection is not capped.
+bool capped_limits(const struct collection *c, struct capped_limits *out);
 
 // Evicts the oldest documents until `doc` fits. Does nothing if the collection is not capped. Call it after all other
 // checks of the insert. The evictions share an entry with `doc`, so that no reader or new primary sees them without it.
@@ -17,10 +18,11 @@ bool capped_limits(const struct collection *c, struct capped_limits *out); // fa
 // function returns STEP_WAIT.
 enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
 
-// {capped, size, max} of a create command, in the catalog's form. err InvalidOptions, BadValue.
+// capped_check() validates the options {capped, size, max} of a create command, and fails with InvalidOptions or
+// BadValue. capped_append() appends them in the catalog's form.
 bool capped_check(const bson_t *command, struct error *err);
 void capped_append(const bson_t *command, bson_t *options);
-// A collection's options with those of a collMod (cappedSize, cappedMax); as they are without any.
+// Returns the collection's options with collMod's cappedSize and cappedMax applied, if the command has them.
 const bson_t *capped_options(struct arena *a, const bson_t *options, const bson_t *command);
 
 bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err);

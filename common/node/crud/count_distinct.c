@@ -39,7 +39,8 @@ bool count_open(struct request *r, struct arena *a, const bson_t *command, const
   return reading_open(r, a, ns, out, err);
 }
 
-// As MongoDB: without a filter the statistics answer, orphans included. An index that is named may have fewer.
+// Returns true if the collection's statistics can supply the count. As in MongoDB, they do so if there is no filter,
+// and they include orphans. A hint rules them out, because the hinted index may omit documents.
 bool count_is_known(const struct reading *x) {
   if (x->access && x->access->kind == ACCESS_OVERLAY) return false; // the statistics lack the pending writes
   return x->collection && bson_empty(x->query.filter) && !x->query.hint_name && !x->query.hint_key;
@@ -82,7 +83,7 @@ struct distinct {
   const struct collation *collation;
   struct element_set *seen;
   struct bson_array values;
-  struct budget *budget; // NULL while the document lies in the scan's row
+  struct budget *budget; // NULL if the document is still in the scan's row, which forbids a yield
   struct error *err;
 };
 
@@ -93,7 +94,7 @@ static bool add_value(struct distinct *d, const bson_value_t *v) {
   return budget_spend(d->budget, 1, d->err);
 }
 
-// A value that is an array counts by its elements, one level deep.
+// Adds a value. An array contributes its elements, but nested arrays are not unwound.
 static bool add_reached(void *ctx, const bson_value_t *v) {
   struct distinct *d = ctx;
   if (!v) return true;
@@ -105,7 +106,7 @@ static bool add_reached(void *ctx, const bson_value_t *v) {
 }
 
 bool distinct_values(struct operation *op, struct reading *x, const char *key, bson_t *values, struct error *err) {
-  enum { LARGE_BYTES = 1 << 20 }; // a larger document is copied, so that others can run between its values
+  enum { LARGE_BYTES = 1 << 20 }; // A larger document is copied, so that the command can yield between its values.
   struct element_set seen __attribute__((cleanup(element_set_free))) = {0};
   struct distinct d = {.collation = x->query.options.collation, .seen = &seen, .values.bson = values, .err = err};
   for (struct arena *copy = arena_child(op->arena);; arena_reset(copy)) {

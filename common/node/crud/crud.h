@@ -16,9 +16,10 @@ bool file_md5_on_member(struct request *r, bson_t *reply, struct error *err);
 bool aggregate_run(struct request *r, bson_t *reply, struct error *err);
 bool explain_run(struct request *r, bson_t *reply, struct error *err);
 
-// What explain and {explain: true} answer about an inner command.
+// Builds the explain output for `command`, for both the explain command and {explain: true}.
 bool explain_command(struct request *r, const bson_t *command, const char *verbosity, bson_t *reply, struct error *err);
-// The namespace of an aggregate command, "db.$cmd.aggregate" without a collection; NULL with err.
+// Returns the namespace of an aggregate command, which is "db.$cmd.aggregate" if it has no collection. Returns NULL on
+// failure.
 const char *aggregate_namespace(const struct request *r, const bson_iter_t *first, struct arena *a, struct error *err);
 
 #endif

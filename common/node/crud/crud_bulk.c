@@ -1,4 +1,5 @@
-// bulkWrite, for clients that are connected to a member: its batches are run by insert, update and delete.
+// The bulkWrite command for clients that are connected directly to a member. It runs its batches through the handlers
+// of insert, update and delete.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -30,7 +31,7 @@ static const bson_t *batch_body(struct arena *a, const struct bulk *b, size_t fr
   return body;
 }
 
-// Whether the client has to hear of it as the command's failure: to repeat it, or its transaction.
+// Returns true if the error must fail the whole command, so that the client can retry the command or its transaction.
 static bool ends_command(const struct request *r, const struct error *err) {
   return r->transaction || error_is_retriable(err->code) || error_is_interruption(err->code) ||
          err->code == ERR_MaxTimeMSExpired || err->code == ERR_TransactionTooOld;
@@ -53,7 +54,7 @@ static bool run_batch(struct operation *op, void *ctx, bool *more, struct error 
   part.coll = strchr(part.ns, '.') + 1;
   part.body = batch_body(op->arena, b, p->at, n, part.coll);
   (void)doc_get(part.body, part.name, &part.first);
-  part.has_write_concern = false; // once, at the end
+  part.has_write_concern = false; // the whole command waits for it once, at the end
   bool ok = request_check_transaction(&part, err) && request_check_statement(&part, err) &&
             known_fields_check(command_definition_of(part.name), &part, err) && run[first->kind](&part, reply, err);
   if (!ok && ends_command(b->r, err)) return false;

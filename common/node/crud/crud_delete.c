@@ -73,7 +73,8 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
                                   struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct delete_statement s;
-  if (spec->len > QUERY_LARGE && !batch_pause(b, err)) return OUTCOME_ABORT; // others run while it is parsed
+  // Parsing a large statement may yield, so the batch must propose its changes first.
+  if (spec->len > QUERY_LARGE && !batch_pause(b, err)) return OUTCOME_ABORT;
   if (!delete_statement_parse(b->r, a, spec, &s, err)) return batch_refuse(b, i, total, err);
   // The TTL monitor sends a statement for each document, but MongoDB logs its deletes like those of a deleteMany.
   bool expires = !b->r->conn && doc_has(b->r->body, EXPIRY_FIELD);
@@ -82,7 +83,8 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
   const bson_t *answer;
   enum outcome outcome = batch_run(b, i, total, delete_evaluate, &s, &answer, err);
   int32_t deleted = outcome == OUTCOME_ANSWERED ? (int32_t)doc_i64(answer, "n", 0) : s.deleted;
-  if (outcome > OUTCOME_ANSWERED && err->code != ERR_QueryPlanKilled) deleted = 0; // as an update's
+  // As for an update, a statement that has failed reports no count, unless it was ended with QueryPlanKilled.
+  if (outcome > OUTCOME_ANSWERED && err->code != ERR_QueryPlanKilled) deleted = 0;
   if (outcome != OUTCOME_ANSWERED) b->n->own->ops.remove++;
   dispatcher_counters(b->n->dispatcher)->multi_deletes += s.multi;
   batch_matched(b, i, deleted > 0);

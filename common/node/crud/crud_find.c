@@ -22,16 +22,16 @@
 
 struct find {
   struct reading reading;
-  struct arena *scratch; // one document's; NULL without a projection
+  struct arena *scratch; // holds the data for one document; NULL without a projection
   const bson_t *projection_spec;
   struct projection *projection; // NULL: whole documents
-  const char **sort_key_fields;  // those that get the sort key, then NULL; NULL: none
-  bool record_id;                // each document's place is added
-  bool return_key;               // the index's key in the place of the document
+  const char **sort_key_fields;  // a NULL-terminated list of the fields that receive the sort key; NULL = none
+  bool record_id;                // add each document's record id
+  bool return_key;               // return the index key instead of the document
   int64_t skipped, returned;
   bool done;
-  bool rested;   // since the last document
-  bool tailable; // never done: there may be more later
+  bool rested;   // the scan has been saved since the last document
+  bool tailable; // the cursor stays open at the end, because more documents may arrive
   bool awaits, single_batch;
 };
 
@@ -39,7 +39,7 @@ struct reading *find_reading(struct find *f) {
   return &f->reading;
 }
 
-// Only a list of top-level fields.
+// Returns true if the projection only includes or excludes top-level fields.
 static bool projection_is_simple(const bson_t *spec) {
   for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     bool flag = iter_is_number(&it) || BSON_ITER_HOLDS_BOOL(&it);
@@ -48,7 +48,7 @@ static bool projection_is_simple(const bson_t *spec) {
   return true;
 }
 
-// The paths of a projection that only lists some; else NULL.
+// Returns the paths of a projection that only includes fields, and NULL for any other projection.
 static const bson_t *listed_paths(struct arena *a, const struct find *f) {
   bson_t *paths = arena_bson(a);
   if (!doc_has(f->projection_spec, "_id")) BSON_APPEND_INT32(paths, "_id", 1);
@@ -141,14 +141,14 @@ static bool parse_projection(struct operation *op, struct arena *a, const bson_t
   f->projection_spec = spec;
   q->options.metadata->given[META_SORT_KEY] = q->sort != NULL;
   q->options.metadata->given[META_INDEX_KEY] = true;
-  work_yields(op, q->options.budget, NULL, NULL); // no scan is open yet
+  work_yields(op, q->options.budget, NULL, NULL); // parsing may yield, because no scan is open yet
   f->projection = projection_parse(a, spec, true, q->match, &q->options, err);
   work_rests(q->options.budget);
   if (f->projection && !f->return_key) f->reading.query.needs = listed_paths(a, f);
   return f->projection != NULL;
 }
 
-// Whoever follows a collection reads it as it grows, whatever index there is.
+// Makes a tailable cursor read in natural order, in which the collection grows, regardless of its indexes.
 static bool follow_order(struct find *f, const char *ns) {
   struct query *q = &f->reading.query;
   if (!f->tailable || virtual_is(ns)) return true;
@@ -158,7 +158,7 @@ static bool follow_order(struct find *f, const char *ns) {
   return true;
 }
 
-// As MongoDB's, a cursor ends at once that begins with nothing.
+// Makes the cursor tailable. As in MongoDB, the cursor is closed at once if the collection is empty.
 static bool open_tail(struct find *f, struct error *err) {
   const struct collection *c = f->reading.collection;
   struct collection_stats stats = {0};
@@ -191,7 +191,7 @@ bool find_open(struct request *r, struct arena *a, const bson_t *command, const 
   return true;
 }
 
-// The sort key takes the place of a field of that name, else it comes at the end.
+// Adds the sort key to the document. It replaces a field with the requested name, or else it is appended.
 static const bson_t *with_sort_keys(const struct find *f, const bson_t *original, const bson_t *shaped) {
   bson_t *key = arena_bson(f->scratch), *out = arena_bson(f->scratch);
   double distance;
@@ -217,7 +217,8 @@ static void find_save(void *ctx) {
   reading_save(&f->reading);
 }
 
-// Expressions may take long, and then others run: they get a copy of the document, which may stand in an active scan.
+// Applies the projection. An expression may yield, so it gets a copy of the document, because the original may belong
+// to an active scan.
 static bool project(struct operation *op, struct find *f, const bson_t **original, const bson_t **doc,
                     struct error *err) {
   const struct query *q = &f->reading.query;
@@ -281,7 +282,7 @@ static bool find_at_end(const void *ctx) {
   return !f->tailable && reading_at_end(&f->reading);
 }
 
-// Without printf(), which would be a measurable part of a point read.
+// Returns the prefix of error messages. It avoids printf(), which would be a measurable part of a point read.
 static const char *work_of(struct arena *a, const char *ns) {
   static const char start[] = "Executor error during find command: ";
   size_t len = strlen(ns);

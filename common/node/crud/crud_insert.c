@@ -22,7 +22,7 @@ struct insert_statement {
   struct budget budget;
   bool is_measurement;
   const char *sorted_field; // the meta field if its fields are to be sorted, or NULL
-  bool arrives;             // by an update of its shard key, from another shard
+  bool arrives;             // the document comes from another shard, because its shard key was updated
 };
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
@@ -51,7 +51,8 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   bool sorts = collection_sorts_meta(c) && !time_series_is_restore(b->r->body);
   s->sorted_field = sorts ? arena_strdup(b->op->arena, series.meta_field) : NULL; // the evaluation can outlive `c`
   step = prepare_document(b, c, NULL, &(struct recipe){make_document, answer_of, s, &s->budget}, &p, err);
-  // The document may have been here before and have left with its chunk. It arrives in a transaction.
+  // An orphan with this _id may remain from a time when the document was on this shard, before its chunk migrated. The
+  // document arrives in a transaction, so the deletion of the orphan is visible at once.
   bool removed;
   if (step == STEP_DONE && s->arrives) step = orphan_remove(b, c, p.after, true, &removed, err);
   return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
@@ -79,7 +80,7 @@ static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct i
   return outcome;
 }
 
-// Both forms of the command: an array in the body, or a section of documents.
+// Inserts the documents, which come from an array in the body or from a document sequence.
 static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, struct error *err) {
   bson_t *answer = arena_bson(b->op->arena), doc, recorded;
   bool arrives = b->transaction && b->r->has_shard_version && doc_doc(b->r->body, "recordedAs", &recorded);

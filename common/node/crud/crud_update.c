@@ -11,7 +11,7 @@
 
 struct update_totals {
   int32_t n, modified;
-  struct bson_array upserted; // of {index, _id}
+  struct bson_array upserted; // an array of {index, _id}
 };
 
 static void add_upserted(struct update_totals *t, size_t i, const bson_value_t *id) {
@@ -21,7 +21,7 @@ static void add_upserted(struct update_totals *t, size_t i, const bson_value_t *
   bson_array_end_doc(&t->upserted, doc);
 }
 
-// A statement that was executed before answers what it answered then.
+// Adds the stored reply of a statement that was executed before.
 static void add_answer(struct update_totals *t, size_t i, const bson_t *answer) {
   t->n += (int32_t)doc_i64(answer, "n", 0);
   t->modified += (int32_t)doc_i64(answer, "nModified", 0);
@@ -29,12 +29,13 @@ static void add_answer(struct update_totals *t, size_t i, const bson_t *answer) 
   if (doc_value(answer, "upserted", &id)) add_upserted(t, i, &id);
 }
 
-// Everything a statement needs goes with it: a batch may have 100,000 of them.
+// Each statement has its own arena, which is freed when it ends, because a batch may have 100,000 statements.
 static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec, struct update_totals *t,
                                   struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct update_statement s;
-  if (spec->len > QUERY_LARGE && !batch_pause(b, err)) return OUTCOME_ABORT; // others run while it is parsed
+  // Parsing a large statement may yield, so the batch must propose its changes first.
+  if (spec->len > QUERY_LARGE && !batch_pause(b, err)) return OUTCOME_ABORT;
   if (!update_statement_parse(b->r, a, spec, &s, err)) return batch_refuse(b, i, total, err);
   const bson_t *answer;
   enum outcome outcome = batch_run(b, i, total, update_evaluate, &s, &answer, err);
@@ -45,8 +46,9 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
   }
   b->n->own->ops.update++;
   dispatcher_counters(b->n->dispatcher)->multi_updates += s.multi;
-  // Refused as stale it changed nothing and will be sent again. Of one that fails half way MongoDB counts nothing; when
-  // a move ended it, the client can go on from what was done.
+  // A statement that was rejected as stale has changed nothing, and the router will send it again. MongoDB reports no
+  // counts for a statement that fails halfway. They are reported if a change of placement has ended the statement
+  // (QueryPlanKilled), so that the client can continue from there.
   bool failed = outcome != OUTCOME_DONE;
   if (b->refused || (failed && err->code != ERR_QueryPlanKilled)) return outcome;
   batch_matched(b, i, s.matched > 0 || s.upserted);

@@ -1,4 +1,4 @@
-// One delete of one document: shared by delete and findAndModify.
+// Deletes a single document. The delete and findAndModify commands share this code.
 #ifndef SHARDLET_NODE_DELETE_STEP_H
 #define SHARDLET_NODE_DELETE_STEP_H
 
@@ -8,12 +8,12 @@
 struct delete_statement {
   struct query query;
   bool multi;
-  struct map *done; // of a multi delete, as in struct update_statement
+  struct map *done; // the documents that a multi-document delete has handled, as in update_statement
   const struct key_ranges *only;
-  // The record for retries; NULL: {n: 1}.
+  // Builds the record for retries. If it is NULL, the record is {n: 1}.
   const bson_t *(*answer)(struct arena *a, void *ctx, const bson_t *before);
   void *answer_ctx;
-  struct arena *arena; // where `before` is kept; NULL: it is not
+  struct arena *arena; // holds `before`; NULL if `before` is not needed
   int32_t deleted;     // the outcome
   const bson_t *before;
 };

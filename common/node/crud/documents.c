@@ -1,4 +1,4 @@
-// Documents on their way into a collection.
+// Checks documents and prepares them for storage in a collection.
 #include "common/node/crud/write_batch.h"
 
 #include <string.h>
@@ -17,7 +17,7 @@ static bool is_container(const bson_iter_t *it) {
   return BSON_ITER_HOLDS_DOCUMENT(it) || BSON_ITER_HOLDS_ARRAY(it);
 }
 
-// No field within an _id begins with '$', but those of a DBRef.
+// Checks that no field within an _id begins with '$', except for the fields of a DBRef.
 static bool names_can_be_id(const bson_iter_t *id, struct error *err) {
   bson_iter_t it;
   if (!is_container(id) || !bson_iter_recurse(id, &it)) return true;

@@ -18,7 +18,7 @@ struct modify {
   struct projection *projection; // NULL: whole documents
 };
 
-// What does not go together was refused before (service/requests/known_fields.h).
+// Reads the command's flags. Invalid combinations have already been rejected (service/requests/known_fields.h).
 static void read_shape(const bson_t *body, struct modify *m) {
   m->remove = doc_bool(body, "remove", false);
   m->return_new = doc_bool(body, "new", false);
@@ -35,7 +35,7 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
   if (m->upsert && !query_may_upsert(q, err)) return false;
   if (!optional_doc(a, body, "fields", false, &fields, err)) return false;
   if (fields && !bson_empty(fields)) {
-    work_yields(r->op, q->options.budget, NULL, NULL); // no scan is open yet
+    work_yields(r->op, q->options.budget, NULL, NULL); // parsing may yield, because no scan is open yet
     m->projection = projection_parse(a, fields, true, q->match, &q->options, err);
     work_rests(q->options.budget);
     if (!m->projection) return false;
@@ -50,7 +50,7 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
   return m->remove || update_modification_parse(r, a, body, "update", &m->update, err);
 }
 
-// {lastErrorObject, value}: what the client gets, and what a retry gets again.
+// Builds {lastErrorObject, value}, which is both the reply and the record for retries.
 static bool make_answer(const struct modify *m, struct arena *a, const bson_t *before, const bson_t *after,
                         bool inserted, bson_t *out, struct error *err) {
   bool any = before || inserted;
@@ -101,14 +101,15 @@ static bool run_modify(struct batch *b, struct modify *m, bson_t *reply, struct 
   } else {
     b->n->own->ops.update++;
   }
-  // The only statement's error is the command's.
+  // The command has only one statement, so an error in it fails the command.
   if (outcome != OUTCOME_DONE) {
     batch_abandon(b);
     return failed_during(err, "Plan executor error during findAndModify");
   }
   if (!batch_commit(b, err)) return false;
   const struct update_statement *u = &m->update;
-  work_yields(b->op, u->query.options.budget, NULL, NULL); // for the projection; what it is given are copies
+  // The projection may yield, because it works on copies of the documents.
+  work_yields(b->op, u->query.options.budget, NULL, NULL);
   return m->remove ? make_answer(m, b->op->arena, m->delete.before, NULL, false, reply, err)
                    : make_answer(m, b->op->arena, u->before, u->after, u->upserted, reply, err);
 }

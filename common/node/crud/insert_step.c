@@ -1,4 +1,4 @@
-// Adding a new document: by insert and by upserts.
+// Adds a new document, for inserts and upserts.
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/write_batch.h"
 
@@ -34,7 +34,8 @@ bool document_is_valid(struct batch *b, const struct preparation *p, struct erro
   return validation_enforce(b->scratch, b->ns, p->after, p->validity, err);
 }
 
-// An orphan does not keep its _id from being used again.
+// Locks and checks the document's unique keys. If an orphan has the same _id, it deletes the orphan, because an orphan
+// must not prevent the reuse of its _id.
 static enum step claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
   bool removed;
   enum step step = unique_check(b, c, NULL, doc, 0, err);

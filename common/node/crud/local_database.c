@@ -25,11 +25,13 @@ struct own {
 };
 
 struct own_documents {
-  char *path; // of the file: a document {ns, doc} after the other
+  char *path; // the file, which is a sequence of {ns, doc} documents
   struct own *all;
   size_t n, cap, bytes;
-  struct map *ids;       // of all; the values say nothing
-  struct mutex changing; // a statement has it, and yields: readers copy what they need at once
+  struct map *ids; // the set of the namespaces and _ids in `all`; the values are unused
+  // A statement holds this mutex, also while it yields. Readers do not need it, because they copy the documents without
+  // yielding.
+  struct mutex changing;
   struct mutex saving;
 };
 
@@ -62,7 +64,8 @@ static void replace(struct own_documents *d, struct own *o, const bson_t *doc) {
   o->doc = bson_copy(doc);
 }
 
-// Those of the namespace that are chosen (by their place; NULL: all).
+// Removes the namespace's documents whose positions are set in `chosen`, or all of them if it is NULL. Returns their
+// number.
 static size_t take_out(struct own_documents *d, const char *ns, const bool *chosen) {
   size_t kept = 0, n = d->n;
   for (size_t i = 0; i < n; i++) {
@@ -125,7 +128,8 @@ struct own_documents *own_documents_open(const char *dbpath, struct error *err) 
   d->path = bson_strdup_printf("%s/local.bson", dbpath);
   d->ids = map_new();
   int fd = open(d->path, O_RDONLY | O_CLOEXEC);
-  ssize_t n = fd < 0 && errno != ENOENT ? -1 : 0; // the next write would replace a file that was taken for empty
+  // An unreadable file must not count as empty, because the next write would replace it.
+  ssize_t n = fd < 0 && errno != ENOENT ? -1 : 0;
   while (fd >= 0 && (n = read(fd, buf_reserve(&bytes, 65536), 65536)) > 0) bytes.len += (size_t)n;
   if (fd >= 0) (void)close(fd);
   if (n == 0 && read_all(d, &bytes)) return d;
@@ -155,7 +159,7 @@ struct saving {
   int failed; // errno
 };
 
-// Makes the file's new name last.
+// Syncs the file's directory, so that its new name is durable.
 static bool sync_folder(const char *path) {
   char folder[4096];
   (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
@@ -165,7 +169,7 @@ static bool sync_folder(const char *path) {
   return ok;
 }
 
-// The old file stays whole until the new one is.
+// Writes a temporary file and renames it, so the old file stays intact until the new one is complete.
 static void save_file(void *arg) {
   struct saving *s = arg;
   char fresh[4096];
@@ -183,7 +187,7 @@ static void save_file(void *arg) {
   if (ok && (rename(fresh, s->path) != 0 || !sync_folder(s->path))) s->failed = errno;
 }
 
-// invariant: what is acknowledged is in the file, with all that was done before it
+// invariant: when a write is acknowledged, the file contains it and all earlier writes.
 static bool save(struct operation *op, struct own_documents *d, struct error *err) {
   struct saving s = {.path = d->path};
   if (!mutex_lock(op, &d->saving, err)) return false;
@@ -353,7 +357,7 @@ bool own_drop(struct request *r, bson_t *reply, struct error *err) {
   if (!mutex_lock(r->op, &d->changing, err)) return false;
   size_t n = take_out(d, r->ns, NULL);
   mutex_unlock(&d->changing);
-  if (!n) return true; // as MongoDB, which answers the same for what is not there
+  if (!n) return true; // as in MongoDB, dropping a missing collection succeeds
   BSON_APPEND_INT32(reply, "nIndexesWas", 1);
   BSON_APPEND_UTF8(reply, "ns", r->ns);
   return save(r->op, d, err);

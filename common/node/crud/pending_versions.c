@@ -14,7 +14,7 @@ enum {
   MAX_COPIES = 200, // a filter may have to be tested against all of them
   MAX_HASHES = 100000,
   MAX_PATHS = 4,
-  MAX_HASHED_BYTES = 4096, // of an embedded document
+  MAX_HASHED_BYTES = 4096, // the limit for the size of an embedded document
 };
 
 enum hashing {
@@ -59,7 +59,7 @@ void pending_clear(struct pending_versions *p) {
 
 // --- hashes ---
 
-// Equal values have equal keys. A collision only sends a statement to the copies.
+// Equal values have equal keys. A collision is harmless, because the filter is then tested against the copies.
 static int64_t hash_of_key(const struct buf *key) {
   static uint64_t seed; // random, so that a client cannot choose values that crowd the set
   if (!seed) seed = random_u64() | 1;

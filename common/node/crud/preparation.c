@@ -21,7 +21,7 @@ struct task {
 };
 
 struct ahead {
-  struct task task; // of copies
+  struct task task; // refers only to copies
   bool done, ok;
   struct preparation made;
   struct error err;
@@ -46,7 +46,7 @@ static bool evaluate(const struct task *t, struct preparation *out, struct error
   return !out->modified || memory_admits(written, WRITTEN_COPIES, err);
 }
 
-// What was interrupted is not looked at: the command ends.
+// Evaluates the copies, and may yield. The result of an interrupted evaluation is never used, because the command ends.
 static void evaluate_ahead(struct operation *op, void *ctx) {
   struct ahead *x = ctx;
   work_yields(op, x->task.recipe.budget, NULL, NULL);
@@ -89,7 +89,8 @@ enum step prepare_document(struct batch *b, const struct collection *c, const st
   bool ok = evaluate(&t, out, err), paused = recipe->budget->paused;
   work_rests(recipe->budget);
   if (!paused && !ok) return STEP_FAILED;
-  // What indexes are asked about ahead has to be the same afterwards, also with a new _id or a random value in it.
+  // If the unique check will be done in advance, the document must be prepared in advance too. Otherwise a generated
+  // _id or a random value would differ from the one that was checked.
   if (!paused && !(out->modified && out->after && unique_check_takes_long(c, out->after))) return STEP_DONE;
   if (row && b->document.in_vain >= JUDGE_MOST_CHANGES) batch_reserve(b, c, row->rid);
   return evaluate_later(b, t);

@@ -1,9 +1,10 @@
-// All that a write evaluates for one document: its new version, what the validator says of that, the record for
-// retries.
+// Computes everything that a write needs for one document: its new version, the validator's verdict on that version,
+// and the record for retries.
 //
-// The locks that a statement holds, and effects that are not proposed, allow no yield. So what takes long is given up,
-// and done again on a copy while others run (STEP_LONG); that counts if document and validator are still the same
-// then. A document that others change each time is reserved for the next try (batch_reserve()).
+// A statement may not yield while it holds locks or has unproposed effects. A slow evaluation is therefore abandoned,
+// and repeated on a copy with yields allowed (STEP_LONG). Its result is used if the document and the validator are
+// still the same afterwards. If other writes keep changing the document, it is reserved for the next attempt
+// (batch_reserve()).
 #ifndef SHARDLET_NODE_PREPARATION_H
 #define SHARDLET_NODE_PREPARATION_H
 
@@ -12,23 +13,24 @@
 
 struct preparation {
   const bson_t *after; // NULL: the document is deleted
-  bool modified;       // false: nothing is written, and the rest says nothing
+  bool modified;       // if false, nothing is written and the other results are meaningless
   bool validated;      // `validity` is computed even if the document is not modified
   struct validity validity;
-  const bson_t *outline; // of an update's changes (common/query/update/outline.h); may be NULL
-  const bson_t *answer;  // NULL: nobody needs a record
+  const bson_t *outline; // describes an update's changes (common/query/update/outline.h); may be NULL
+  const bson_t *answer;  // the record for retries, or NULL if none is needed
 };
 
-// Its functions are given `before` NULL for a new document, and use nothing that others can change.
+// Describes how to evaluate a document. The functions get NULL as `before` for a new document. They may yield, so they
+// must not use data that other operations can change.
 struct recipe {
-  // Sets `after`, and `modified` and `validated` if they matter. NULL: a delete.
+  // Sets `after`, and also `modified` and `validated` if they matter. It is NULL for a delete.
   bool (*make)(void *statement, struct arena *a, const bson_t *before, struct preparation *out, struct error *err);
   const bson_t *(*answer)(void *statement, struct arena *a, const bson_t *before, const bson_t *after);
   void *statement;
-  struct budget *budget; // that they spend from
+  struct budget *budget; // the work budget of both functions
 };
 
-// row NULL: the document is new. *out lives until the batch's next document.
+// Evaluates the recipe for `row`, which is NULL for a new document. *out is valid until the batch's next document.
 enum step prepare_document(struct batch *b, const struct collection *c, const struct exec_row *row,
                            const struct recipe *recipe, struct preparation *out, struct error *err);
 

@@ -16,10 +16,11 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
   }
   const bson_t *filters, *u = iter_child(a, &it);
   if (!optional_doc(a, spec, "arrayFilters", true, &filters, err)) return false;
-  // Only a replacement has timestamps at its top.
+  // Only a replacement document can have a timestamp as a top-level field.
   if (!pipeline) u = document_with_times(r, a, u);
   const struct match_options *o = update_options(a, spec, pipeline, &s->query.options, err);
-  if (spec->len > QUERY_LARGE) work_yields(r->op, s->query.options.budget, NULL, NULL); // as for its filter
+  // A large update may yield, like its filter.
+  if (spec->len > QUERY_LARGE) work_yields(r->op, s->query.options.budget, NULL, NULL);
   s->update = o ? update_parse(a, u, pipeline, filters, o, err) : NULL;
   work_rests(s->query.options.budget);
   s->replaces_without_id = s->update && update_is_replacement(s->update) && !doc_has(u, "_id");

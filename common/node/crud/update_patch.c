@@ -29,7 +29,7 @@ static const bson_t *excerpt_of(struct arena *a, const struct collection *c, con
 bool update_log_patch(struct batch *b, struct change_list *l, const struct collection *c, struct document_place at,
                       const bson_t *before, const bson_t *after, const bson_t *outline) {
   int64_t min_bytes = b->n->patch_min_bytes;
-  // A transaction's changes are also read from its prepare record, where the old version is not at hand.
+  // A transaction's changes are also read from its prepare record, where the old version is not available.
   if (after->len < min_bytes || !outline || b->transaction || c->internal) return false;
   if (overlay_is_enabled(b->n->repl)) return false; // the overlay and the rollback files need whole documents
   size_t max_bytes = min_bytes ? after->len / 2 : DOC_MAX_BYTES;

@@ -35,7 +35,8 @@ static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *b
   return answer;
 }
 
-// The document's shard key changes to one of another shard: the router deletes it here and inserts it there.
+// Fails with WouldChangeOwningShard, because the document's new shard key belongs to another shard. The router must
+// delete the document here and insert it there.
 static enum step would_change_shard(struct batch *b, const struct update_statement *s, const bson_t *before,
                                     const bson_t *after, struct error *err) {
   bson_t *extra = arena_bson(b->scratch);
@@ -57,9 +58,11 @@ static bool check_no_array_in_key(struct batch *b, const struct collection *c, c
 }
 
 struct place {
-  uint32_t file;         // the old one when the shard key stays
-  struct shard_point at; // of the old shard key: a retry is routed by the filter, which matched the old version
-  bool elsewhere;        // the router takes the document to another shard
+  uint32_t file; // the document's new file, which is the old one if the shard key does not change
+  // The old shard key. The record for retries uses it, because a retry is routed by the filter, which matched the old
+  // version.
+  struct shard_point at;
+  bool elsewhere; // the router takes the document to another shard
 };
 
 static enum step place_update(struct batch *b, const struct update_statement *s, struct collection *c,
@@ -216,7 +219,8 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
   return STEP_DONE;
 }
 
-// The new document may belong to another shard than the filter: the router inserts it there.
+// Checks whether an upsert's document belongs to another shard than the one that its filter was routed to. In that case
+// the router must insert it there.
 static enum step place_upsert(struct batch *b, const struct collection *c, const bson_t *doc, bool *moves,
                               struct error *err) {
   struct shard_point at;
@@ -285,7 +289,7 @@ static enum step update_insert(struct batch *b, struct update_statement *s, stru
 enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
   struct update_statement *s = statement;
   struct collection *c;
-  if (!s->multi) { // it may be evaluated anew
+  if (!s->multi) { // reset the results of an earlier attempt
     s->matched = 0;
     s->before = s->after = NULL;
   }
@@ -301,7 +305,7 @@ enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
   if (!c) {
     if (!s->upsert) return STEP_DONE;
     step = batch_collection(b, true, &c, err);
-    return step == STEP_DONE ? STEP_WAIT : step; // others ran: look for the document again
+    return step == STEP_DONE ? STEP_WAIT : step; // the creation may have yielded, so search for the document again
   }
   if (s->multi) {
     step = target_each(b, c, &s->query, s->only, s->done, update_document, s, err);
@@ -312,7 +316,7 @@ enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
     if (step == STEP_DONE && found) return update_document(b, s, c, &row, err);
   }
   if (step != STEP_DONE || s->matched || !s->upsert) return step;
-  // Others may have run during the search.
+  // The search may have yielded, so look up the collection again.
   step = batch_collection(b, false, &c, err);
   if (step != STEP_DONE || !c) return step == STEP_DONE ? STEP_WAIT : step;
   return update_insert(b, s, c, err);

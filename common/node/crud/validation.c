@@ -1,7 +1,7 @@
-// Asks a collection's validator about documents on their way into it. See validation.h.
+// Checks new and updated documents with their collection's validator. See validation.h.
 //
-// A parsed validator is kept for as long as the collection's catalog entry stays as it is: the next insert needs it
-// again. One that speaks of the time is parsed anew each time.
+// A parsed validator is cached until the collection's catalog entry changes, because the next insert needs it again. A
+// validator that refers to the current time is parsed for each use.
 #include "common/node/crud/validation.h"
 
 #include <stdlib.h>
@@ -58,18 +58,18 @@ const bson_t *validation_options(struct arena *a, const bson_t *options, const b
       continue;
     }
     if (i == 0) iter_doc(&filter, &it);
-    if (i > 0 || !bson_empty(&filter)) doc_append_iter(out, NULL, &it); // {}: none
+    if (i > 0 || !bson_empty(&filter)) doc_append_iter(out, NULL, &it); // an empty validator is omitted
   }
   return out;
 }
 
-// --- parsed ones ---
+// --- the cache of parsed validators ---
 
 struct kept {
-  uint64_t generation; // of the collection
+  uint64_t generation; // the collection's generation when the validator was parsed
   struct arena *arena;
-  struct match *match;  // NULL: parsing was interrupted, or fails though it did not once
-  struct budget budget; // the match's: stands in for that of who uses it
+  struct match *match;  // NULL if parsing was interrupted, or if a validator that was once accepted now fails to parse
+  struct budget budget; // the match's budget, which holds a copy of the current user's budget
   bool of_now;
 };
 
@@ -100,7 +100,8 @@ static bool speaks_of_time(const bson_t *filter) {
   return memmem(bson_get_data(filter), filter->len, now, sizeof now - 1) != NULL;
 }
 
-// A match serves one at a time, and its user may yield: so it is not among the kept ones meanwhile.
+// Takes the validator out of the cache, or parses it. A match can have only one user at a time, and that user may
+// yield, so it stays out of the cache until give_back().
 static struct kept *borrow(struct validators *v, const struct validated *c, const bson_t *filter,
                            const struct budget *budget) {
   struct kept *k = map_remove(v->by_uuid, c->uuid, VALIDATED_UUID_BYTES);
@@ -123,7 +124,7 @@ static void give_back(struct validators *v, const struct validated *c, struct ke
     free_kept(k);
     return;
   }
-  if (map_count(v->by_uuid) == MOST_KEPT) { // some are of collections that are gone
+  if (map_count(v->by_uuid) == MOST_KEPT) { // start again, because some entries may belong to dropped collections
     map_free(v->by_uuid, free_kept);
     v->by_uuid = map_new();
   }
@@ -158,7 +159,7 @@ struct validity validation_judge(struct validators *v, struct arena *a, const st
   if (!doc_doc(c->options, "validator", &filter)) return valid;
   const char *level = doc_str(c->options, "validationLevel", "strict");
   if (!strcmp(level, "off") || matches(v, c, &filter, doc, budget)) return valid;
-  // Under `moderate` a document that was wrong before may stay wrong.
+  // At the level `moderate`, a document that was already invalid may stay invalid.
   if (before && !strcmp(level, "moderate") && !matches(v, c, &filter, before, budget)) return valid;
   bool warns = !strcmp(doc_str(c->options, "validationAction", "error"), "warn");
   return (struct validity){.invalid = true, .refusal = warns ? NULL : refusal(a, c, &filter, doc, budget)};

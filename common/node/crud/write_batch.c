@@ -35,7 +35,8 @@
 #include "proto/reply.h"
 
 enum {
-  // A version check stops to hold only when metadata changes, which takes a migration or a DDL step.
+  // The result of a version check is invalidated only by a change of metadata, which requires a migration or a DDL
+  // step.
   MAX_RECHECKS = 20,
 };
 
@@ -131,10 +132,11 @@ enum step batch_await_prepared(struct batch *b, const struct query *q, struct er
 
 void batch_remember(struct batch *b, const bson_t *after) {
   if (b->is_last && !b->many) return;                  // no statement follows that could depend on it
-  if (!b->transaction) pending_add(b->pending, after); // a transaction's view has it
+  if (!b->transaction) pending_add(b->pending, after); // a transaction's view already shows the new version
 }
 
-// A command of the same session may have executed the statement since it was looked for: under the lock that is sure.
+// Takes the session's lock and looks for the statement's record again. Another attempt may have executed the statement
+// since the first lookup, and only the result under the lock is reliable.
 static enum step check_session(struct batch *b, struct error *err) {
   if (!b->retryable) return STEP_DONE;
   if (!write_lock_retryable(b->w, b->client->lsid, b->client->txn_number)) return STEP_WAIT;
@@ -164,7 +166,7 @@ void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
   memcpy(r->collection, c->uuid, sizeof c->uuid);
 }
 
-// Of a collection that is gone there is nothing to lock.
+// Locks the reserved document. If its collection has been dropped, there is nothing to lock.
 static bool lock_reserved(const struct batch *b, struct write *w) {
   const struct collection *c = store_collection_by_uuid(b->n->store, b->reserved.collection);
   return !c || write_lock_document(w, c, b->reserved.rid);
@@ -178,7 +180,7 @@ static bool await_reservation(struct batch *b, struct error *err) {
   return true;
 }
 
-// The lock goes to the write that has the change.
+// Transfers the reservation's lock to the batch's write, which will contain the change.
 static bool use_reservation(struct batch *b) {
   if (b->reserved.state != RESERVATION_HELD) return true;
   end_reservation(b);
@@ -195,7 +197,8 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
   if (is_reserved(b, c, rid)) return STEP_DONE;
   end_reservation(b);
   if (!write_lock_document(b->w, c, rid)) {
-    dispatcher_counters(b->n->dispatcher)->write_conflicts += !b->transaction; // its error counts instead
+    // A transaction's conflict is counted through its error.
+    dispatcher_counters(b->n->dispatcher)->write_conflicts += !b->transaction;
     return STEP_WAIT;
   }
   if (!b->transaction || !view_changed(b->access->view, c, rid)) return STEP_DONE;
@@ -234,11 +237,12 @@ enum step batch_may_act(struct batch *b, struct error *err) {
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;
-  // invariant: a transaction does not get the namespace behind a critical section: it would keep it, and count as
-  // inside
+  // invariant: a transaction never takes the namespace lock after a critical section has begun. It would keep the lock
+  // until it ends, and it would count as `inside`, so the section would not block it.
   if (b->transaction && !node_still(b->n, b->access, true, err)) return STEP_AGAIN;
   if (!b->in_draft && !write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
-  if (b->transaction && !b->in_draft) b->access->inside = true; // from now on a section waits for it
+  // from now on, a critical section waits for the transaction.
+  if (b->transaction && !b->in_draft) b->access->inside = true;
   if (!repl_in_office(b->n->repl)) {
     error_set(err, ERR_NotWritablePrimary, "not primary while writing to %s", b->ns);
     return STEP_FAILED;
@@ -270,8 +274,9 @@ static void end_many(struct batch *b) {
   b->many = false;
 }
 
-// A statement that came to nothing, or failed, may have met the effects of its own first attempt, which was executed
-// while this one paused: then it is not to say so, but to answer as that one did.
+// Checks the session again for a statement that has failed or has changed nothing. It may have seen the effects of
+// another attempt of itself, which ran while this attempt yielded. It must then return that attempt's reply instead of
+// its own result.
 static enum step conclude(struct batch *b, enum step step, struct error *err) {
   struct error too_old;
   if (step != STEP_FAILED && (step != STEP_DONE || b->acted)) return step;
@@ -287,7 +292,7 @@ void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, 
                  bson_empty(c->shard_key) || !at || b->unkeyed_record ? NULL : &at->key);
 }
 
-// --- yields: each proposes first ---
+// --- yields, each of which proposes the batch's changes first ---
 
 bool batch_pause(struct batch *b, struct error *err) {
   // Proposing frees the locks of a statement that failed.
@@ -307,8 +312,9 @@ bool batch_wait(struct batch *b, struct error *err) {
   return true;
 }
 
-// invariant: of a command that fails with NotWritablePrimary nothing was written, so that a router may send it again
-// (common/net/remote/replica_set_select.c). Entries before the one that was refused are applied: a part of it was.
+// invariant: a command that fails with NotWritablePrimary has written nothing, so a router may send it again
+// (common/net/remote/replica_set_select.c). If entries before the rejected one have been proposed, the command is
+// partly written, so the error becomes InterruptedDueToReplStateChange.
 // MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written. So
 // does a router's client with realisticFailures.
 static bool fail_command(const struct batch *b, struct error *err) {
@@ -328,12 +334,13 @@ static bool confirm_primary(struct batch *b, struct error *err) {
   return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
 }
 
-// invariant: what a statement found is not from the past, also when nothing was to be written: then a barrier takes the
-// entry's place.
+// Commits the evaluated statements.
+// invariant: a statement's result never rests on stale data. If there is no entry to commit, a barrier therefore
+// confirms that this member is still the primary.
 static bool commit_evaluated(struct batch *b, struct error *err) {
   end_reservation(b);
   uint64_t before = write_last_index(b->w);
-  bool barrier = !b->transaction; // whose commit does that for all of its statements
+  bool barrier = !b->transaction; // a transaction's commit confirms the primary for all its statements
   if (!write_commit(b->op, b->w, err) || (barrier && write_last_index(b->w) == before && !confirm_primary(b, err)))
     return fail_command(b, err);
   pending_clear(b->pending);
@@ -362,7 +369,8 @@ static bool check_again(struct batch *b, struct error *err) {
   if (!commit_evaluated(b, err)) return false;
   bool waited = !b->many || b->n->hooks.many_wait(b->op, b->n->hooks.ctx, b->access, err);
   if (!waited && !(b->partly && err->code == ERR_ExceededTimeLimit)) return false;
-  if (waited && b->many && b->partly && !b->access->ended) return true; // it goes on with what it was let in for
+  // A statement that has changed documents continues with the result of its original version check.
+  if (waited && b->many && b->partly && !b->access->ended) return true;
   // A driver repeats a transaction after this error, but not after QueryPlanKilled.
   if (b->partly && b->access->ended == ERR_InterruptedDueToReplStateChange)
     return error_set(err, b->access->ended, "interrupted because this member stepped down during the statement");
@@ -377,7 +385,8 @@ static bool check_again(struct batch *b, struct error *err) {
 
 // --- the collection ---
 
-// The first insert of a namespace creates it: an entry of its own, before the documents are evaluated.
+// Creates the collection for its first insert. Outside a transaction, the creation is a separate log entry, which is
+// committed before the documents are evaluated.
 static enum step create_implicitly(struct batch *b, struct error *err) {
   struct node *n = b->n;
   struct write *w = b->w;
@@ -385,7 +394,7 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   if (!commit_evaluated(b, err)) return STEP_FAILED;
   if (n->hooks.may_create && !n->hooks.may_create(b->op, n->hooks.ctx, b->r, b->ns, err)) return STEP_FAILED;
   if (!write_await_namespace(b->op, w, b->ns, true, err)) return STEP_FAILED;
-  if (store_collection(n->store, b->ns)) { // somebody else was faster
+  if (store_collection(n->store, b->ns)) { // a concurrent command has created it
     write_abandon(w);
     return STEP_DONE;
   }
@@ -434,12 +443,14 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
     return STEP_FAILED;
   if (*out || !create) return STEP_DONE;
   enum step step = create_implicitly(b, err);
-  return step == STEP_DONE ? STEP_WAIT : step; // others ran: it is looked for again
+  // The creation may have yielded, so the caller must look up the collection again.
+  return step == STEP_DONE ? STEP_WAIT : step;
 }
 
 // --- running statements ---
 
-// Errors that are not the statement's but the whole command's: not primary, killed, out of time, no space.
+// Returns true for an error that fails the whole command and not only the statement, such as a lost primary role, an
+// interruption, a timeout or a full disk.
 static bool fails_command(const struct error *err) {
   if (err->code == ERR_WriteConflict || err->code == ERR_SnapshotTooOld || err->code == ERR_SnapshotUnavailable ||
       err->code == ERR_MigrationConflict || err->code == ERR_TransactionTooLarge ||
@@ -459,13 +470,13 @@ enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error 
   bool moves_alone = err->code == ERR_WouldChangeOwningShard && total == 1;
   if (fails_command(err) || moves_alone || transaction_plan_was_killed(b->r, err)) {
     struct error kept;
-    error_copy(&kept, err, b->op->arena); // its extra fields are the attempt's
+    error_copy(&kept, err, b->op->arena); // the error's extra fields are in the attempt's memory
     *err = kept;
     return OUTCOME_ABORT;
   }
   append_error(b, i, err);
   if (error_is_stale(err->code)) {
-    // The versions are the whole command's: what follows would meet the same.
+    // The versions belong to the whole command, so the remaining statements would get the same error.
     for (size_t k = i + 1; k < total && !b->ordered; k++) append_error(b, k, err);
     b->stale = err->code == ERR_StaleConfig;
     b->refused = true;
@@ -481,7 +492,8 @@ static const bson_t *nothing_done(const struct batch *b) {
   return answer;
 }
 
-// Other shards may have the same record: a router that asks all of them counts it once.
+// Notes that the statement was answered from its record. Other shards may have the same record, and a router that asks
+// all of them must count it only once.
 static void note_repeated(struct batch *b, const bson_t *answer) {
   char text[16];
   const char *key;
@@ -495,7 +507,7 @@ static bool has_changed_document(const bson_t *answer) {
   return doc_has(answer, "upserted") || doc_i64(answer, "nModified", doc_i64(answer, "n", 1)) > 0;
 }
 
-// What the statement answered when it was executed before; NULL: it was not.
+// Returns the statement's stored reply if it has been executed before, and otherwise NULL.
 static const bson_t *find_answer(struct batch *b) {
   if (!b->retryable) return NULL;
   int32_t id = session_statement_id(&b->ids, b->statement);
@@ -518,7 +530,7 @@ static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, voi
   bool outdated = step == STEP_FAILED && batch_view_explains(b, err);
   step = outdated ? STEP_WAIT : conclude(b, step, err);
   bool lost_overlay = step == STEP_WAIT && batch_view_lost_overlay(b, outdated);
-  arena_reset(b->plans); // no scan is open when others run
+  arena_reset(b->plans); // closes the attempt's scans before the next yield
   batch_view_detach(b, lost_overlay);
   return step;
 }
@@ -536,7 +548,8 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     b->acted = false;
     enum step step = attempt_statement(b, evaluate, statement, err);
     if (step == STEP_FAILED && b->many && b->access->ended) step = STEP_AGAIN;
-    // invariant: what a statement did not find, it has looked for in the collection that it was routed to
+    // invariant: a statement reports that it found nothing only if it has searched the collection that it was routed
+    // to. If resharding has replaced that collection, the version check is therefore repeated.
     if (b->access->replaced && !b->acted && (step == STEP_DONE || step == STEP_FAILED)) step = STEP_AGAIN;
     switch (step) {
     case STEP_DONE: return OUTCOME_DONE;

@@ -1,6 +1,7 @@
 // Finds the documents that update, delete and findAndModify change.
 //
-// A row is acted on in the step in which it was read. After a wait it is read again by its place, and must still match.
+// A row is changed in the same uninterrupted step in which it was read. After a wait, it is read again by its file and
+// record id, and it must still match.
 #include "common/node/crud/write_batch.h"
 
 #include <math.h>
@@ -15,7 +16,8 @@
 #include "common/sharding/chunk_map.h"
 #include "common/store/reads/relocation.h"
 
-// After others ran: the collection as it is now, with the indexes and files that it has now. false: it is gone.
+// Sets *c to the current version of the collection after a yield, because its indexes and files may have changed. Fails
+// if the collection has been dropped or renamed.
 static bool look_again(struct batch *b, const struct executor *e, struct collection **c, struct error *err) {
   struct view *v = b->access->view;
   // The statement could not act on the result, so it starts again now.
@@ -35,7 +37,8 @@ static bool pause_scan(struct batch *b, struct executor *e, struct collection **
   return look_again(b, e, c, err);
 }
 
-// one: the first row will do. *sorts: sorting would lose where the rows are, so the caller has to look for that one.
+// Plans the search and opens its executor. `one` means that the statement needs only the first row. The executor does
+// not sort, because a sort would lose the rows' locations. If *sorts is set, the caller must find the first row itself.
 static bool open_targets(struct batch *b, struct collection **c, const struct query *q, bool one, struct executor **e,
                          bool *sorts, struct error *err) {
   struct plan *p = arena_alloc(b->plans, sizeof *p);
@@ -53,9 +56,10 @@ static bool open_targets(struct batch *b, struct collection **c, const struct qu
   return true;
 }
 
-// Reads a row again after others ran. *there false: it is gone, does not match any more or is not this shard's.
-// invariant: what is written names the file that the document is in now. Files are merged only during a wait. A
-// transaction's own version can still name a merged file, which write_seal() corrects.
+// Reads a row again after a yield. Clears *there if the document is gone, no longer matches, or is not owned by this
+// shard.
+// invariant: a change names the file that the document is in now. Files are merged only during a wait. A transaction's
+// own version can still name a merged file, which write_seal() corrects.
 static bool reread(struct batch *b, struct executor *e, struct collection **c, struct exec_row *row, bool *there,
                    struct error *err) {
   struct view *v = b->access->view;
@@ -79,7 +83,7 @@ static void append_distance(struct batch *b, const struct query *q, const bson_t
   key_append(to, &v, false);
 }
 
-// The least row by the query's sort, or the nearest one, after the whole scan.
+// Scans all matches, and returns the first one in the query's sort order, or the nearest one for a geospatial query.
 static enum step least_row(struct batch *b, struct collection **c, const struct query *q, struct executor *e,
                            struct exec_row *row, bool *found, struct error *err) {
   struct buf best __attribute__((cleanup(buf_cleanup))) = {0}, key __attribute__((cleanup(buf_cleanup))) = {0};
@@ -128,7 +132,7 @@ enum step target_first(struct batch *b, struct collection **c, const struct quer
   }
 }
 
-// Acts on one row, waiting for its locks here, so that a long scan need not begin again.
+// Acts on one row. It waits for the row's locks here, so that a long scan does not have to start again.
 static enum step act_with_waits(struct batch *b, struct collection **c, struct executor *e, struct exec_row *row,
                                 act_on act, void *ctx, struct error *err) {
   for (;;) {
@@ -144,11 +148,11 @@ static enum step act_with_waits(struct batch *b, struct collection **c, struct e
 }
 
 struct key_ranges {
-  const bson_t *key;       // of ranges that are done
-  struct key_ranges *done; // the next of these
+  const bson_t *key;       // the earlier shard key, if these ranges are already done
+  struct key_ranges *done; // the next set of ranges that are already done
   size_t n;
   struct span {
-    struct key min, max; // max.data NULL: no end
+    struct key min, max; // max.data is NULL if there is no upper bound
   } ranges[];
 };
 
@@ -183,7 +187,7 @@ struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec) {
 }
 
 static bool has_point(const struct key_ranges *only, struct shard_point at) {
-  size_t low = 0, high = only->n; // the first range that begins behind the key
+  size_t low = 0, high = only->n; // search for the first range that begins after the key
   while (low < high) {
     size_t mid = (low + high) / 2;
     if (key_compare(only->ranges[mid].min, at.key) <= 0)

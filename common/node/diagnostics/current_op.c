@@ -35,7 +35,8 @@ static void append_cursor(struct listing *l, const struct cursor *c) {
   bson_array_end_doc(&l->array, doc);
 }
 
-// By MongoDB's name for its thread, which scripts look for through a router.
+// Appends a row for the fsync lock. It has the name of MongoDB's thread, because scripts look for that name through a
+// router.
 static void append_fsync_lock(struct listing *l) {
   BCON_APPEND(l->array.bson, bson_array_next_key(&l->array), "{", "type", "op", "host", BCON_UTF8(l->node->host_port),
               "desc", "fsyncLockWorker", "active", BCON_BOOL(true), "op", "none", "lockCount",
@@ -60,7 +61,7 @@ static bool append_rows(struct request *r, const struct current_ops_wanted *w, b
 
 bool current_ops(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err) {
   if (!request_node(r)->own->fsync_locks) return append_rows(r, w, array, err);
-  // MongoDB's backup procedure takes a cluster for locked only if every row has the field fsyncLock.
+  // MongoDB's backup procedure considers a cluster locked only if every row has the fsyncLock field.
   bson_t *rows = arena_bson(r->op->arena);
   if (!append_rows(r, w, rows, err)) return false;
   for (bson_iter_t it = doc_iter(rows); bson_iter_next(&it);) {

@@ -1,4 +1,4 @@
-// What runs now: for currentOp and $currentOp.
+// Lists the running operations for currentOp and $currentOp.
 #ifndef SHARDLET_NODE_CURRENT_OP_H
 #define SHARDLET_NODE_CURRENT_OP_H
 
@@ -9,7 +9,8 @@ struct current_ops_wanted {
   bool idle_cursors, idle_sessions;
 };
 
-// Appends a document to the empty array for each operation, and what else is wanted. Yields among the idle cursors.
+// Fills the empty array with a document for each operation, and with the other rows that `w` selects. May yield while
+// it lists the idle cursors.
 bool current_ops(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err);
 
 #endif

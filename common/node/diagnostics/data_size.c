@@ -1,4 +1,5 @@
-// {dataSize: ns, keyPattern?, min?, max?, maxSize?, maxObjects?}: the documents in a range of an index.
+// The command {dataSize: ns, keyPattern?, min?, max?, maxSize?, maxObjects?}, which measures the documents in a range
+// of an index.
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/node/commands.h"
@@ -10,7 +11,7 @@
 #include "common/store/catalog/description.h"
 
 struct range {
-  const bson_t *pattern, *min, *max; // min NULL: everything
+  const bson_t *pattern, *min, *max; // `min` is NULL for the whole collection
 };
 
 static bool read_range(struct arena *a, const bson_t *body, struct range *x, struct error *err) {
@@ -27,7 +28,7 @@ static bool read_range(struct arena *a, const bson_t *body, struct range *x, str
   return true;
 }
 
-// One that begins with the pattern and has every document.
+// Returns a usable index whose key begins with the pattern and that contains every document, or NULL.
 static const struct index *index_for(struct arena *a, const struct collection *c, const bson_t *pattern) {
   for (size_t i = 0; i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
@@ -41,7 +42,7 @@ static const struct index *index_for(struct arena *a, const struct collection *c
   return NULL;
 }
 
-// The first key of the index that begins with the bound.
+// Extends the bound to the first key of the index that begins with it.
 static const bson_t *first_key(struct arena *a, const struct index *x, const bson_t *bound) {
   bson_t *key = arena_bson(a);
   uint32_t given = bson_count_keys(bound), at = 0;
@@ -55,12 +56,14 @@ static const bson_t *first_key(struct arena *a, const struct index *x, const bso
   return key;
 }
 
-// *empty: no key lies between the bounds.
+// Opens a read of the requested range. Sets *empty if no key can lie between the bounds.
 static bool open_range(struct request *r, const char *ns, struct reading *x, bool *empty, struct error *err) {
   enum { MIN_NOT_BEFORE_MAX = 51175 };
   struct arena *a = r->op->arena;
   struct range range;
-  struct access *access; // a stale router hears that first
+  // The version check comes before the search for an index, so that a stale router gets StaleConfig and not another
+  // error.
+  struct access *access;
   if (!read_range(a, r->body, &range, err) || !query_of_filter(a, NULL, &x->query, err) ||
       !node_enter(r, a, ns, false, &access, err))
     return false;

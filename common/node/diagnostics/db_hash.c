@@ -52,7 +52,7 @@ static bool hash_collection(struct request *r, const char *name, char text[MD5_T
 
 struct hashed {
   struct request *r;
-  struct map *wanted; // names; empty: all
+  struct map *wanted; // the names of the requested collections; empty = all
   const char **names;
   size_t n, cap;
   bson_t *uuids;

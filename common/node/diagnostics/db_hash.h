@@ -1,5 +1,5 @@
-// dbHash: MD5 over each collection's documents in the order of _id, orphans included, as MongoDB computes it. All are
-// read as of one time, while writes go on.
+// The dbHash command. Like MongoDB, it computes an MD5 hash of each collection's documents in the order of _id,
+// including orphans. It reads all collections at the same snapshot time, while writes continue.
 #ifndef SHARDLET_NODE_DIAGNOSTICS_DB_HASH_H
 #define SHARDLET_NODE_DIAGNOSTICS_DB_HASH_H
 

@@ -28,8 +28,8 @@
 enum {
   BUCKETS = 1 << 16,
   ATTEMPTS = 20,
-  LISTED_BYTES = 512 << 10, // of each list of entries in the reply
-  SHOWN_VALUE_BYTES = 1024, // of a key or an _id in such an entry
+  LISTED_BYTES = 512 << 10, // the limit for each list of entries in the reply
+  SHOWN_VALUE_BYTES = 1024, // the limit for a key or an _id in such an entry
   CACHED_FROM_KEYS = 16,    // pass 4 remembers the keys of a document that has this many
 };
 
@@ -39,7 +39,7 @@ struct checker {
   struct collection *c;
   uint64_t *balances;
   struct scan *scan;
-  struct arena *document, *keys; // are reset for each document, and for each index of it
+  struct arena *document, *keys; // reset for each document, and for each of its indexes
   struct buf previous;           // pass 2: the key of the previous row
   struct arena *cache;           // pass 4: holds `cached`
   struct map *cached;            // rid -> struct row_hashes

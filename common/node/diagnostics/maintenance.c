@@ -56,7 +56,7 @@ static bool flush(struct request *r, struct error *err) {
     store_complete_indexes(r->op, n->store);
     // The disk may have filled since has_room() measured it, and a snapshot would wait for space without a limit.
     ok = store_may_commit(n->store) || no_room(n, err);
-    if (ok) (void)store_snapshot(r->op, n->store); // fails only with its operation
+    if (ok) (void)store_snapshot(r->op, n->store); // fails only if the operation is interrupted
   }
   mutex_unlock(&n->own->fsync_locking);
   return ok && op_check(r->op, err);
@@ -70,7 +70,8 @@ static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
   if (!has_room(n, err)) return false;
   if (!store_may_commit(n->store)) return no_room(n, err);
   if (!doc_bool(r->body, "lock", false))
-    return flush(r, err) && BSON_APPEND_INT32(reply, "numFiles", 1); // as MongoDB, of any number
+    // MongoDB also reports 1, however many files there are.
+    return flush(r, err) && BSON_APPEND_INT32(reply, "numFiles", 1);
   if (!lock(r, err)) return false;
   log_warn("STORAGE", "Locked against writes until fsyncUnlock", "lockCount:l", n->own->fsync_locks);
   BSON_APPEND_UTF8(reply, "info", "now locked against writes, use db.fsyncUnlock() to unlock");
@@ -80,7 +81,8 @@ static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
-  bool anothers = doc_has(r->body, "$_ofPrimary") && !repl_paused_in_office(n->repl); // than the router's that asks
+  // A router releases only a lock that was taken on a primary. Any other lock belongs to another client.
+  bool anothers = doc_has(r->body, "$_ofPrimary") && !repl_paused_in_office(n->repl);
   if (!n->own->fsync_locks || anothers)
     return error_set(err, ERR_IllegalOperation, "fsyncUnlock called when not locked");
   if (--n->own->fsync_locks == 0) repl_resume(n->repl);
@@ -99,13 +101,15 @@ void maintenance_stop(struct node *n) {
   n->own->fsync_locks = 0;
 }
 
-// Of internal commands those that begin a move or a change of the catalog: they would keep readers out, too.
+// Returns true if the command must wait for the fsync lock. Of the internal commands, only those that begin a migration
+// or a catalog change wait here, because they would otherwise block readers too.
 static bool waits_for_unlock(const struct command *c) {
   if (!(c->flags & CMD_WRITE) || c->flags & CMD_ENDS_TRANSACTION) return false;
   return c->flags & CMD_INTERNAL ? !strncmp(c->name, "_shardsvr", 9) : strcmp(c->name, "appendOplogNote") != 0;
 }
 
-// A transaction that has only read may end.
+// Returns true if the command commits or prepares a transaction that has written. A read-only transaction may end
+// without waiting.
 static bool commits_changes(const struct node *n, const struct request *r) {
   if (!(r->command->flags & CMD_ENDS_TRANSACTION) || !strcmp(r->name, "abortTransaction")) return false;
   const struct transaction *t = r->has_lsid ? transaction_find(n, r->lsid) : NULL;
@@ -134,7 +138,7 @@ bool maintenance_admit(struct request *r, struct error *err) {
     return aborts_transaction(n, r);
   if (repl_in_office(n->repl) && commits_changes(n, r)) return repl_await_resume(r->op, n->repl, err);
   if (!waits_for_unlock(r->command)) return true;
-  // A daemon's own steps wait for room instead: they are parts of something that has to be finished.
+  // A daemon's own steps wait for disk space instead of failing, because they belong to work that must be finished.
   if (!(r->command->flags & CMD_INTERNAL) && repl_in_office(n->repl) && !has_room(n, err)) return false;
   if (!n->own->fsync_locks && !store_is_full(n->store)) return true;
   return (!repl_in_office(n->repl) && strcmp(r->db, "local") != 0) || repl_await_resume(r->op, n->repl, err);
@@ -147,11 +151,11 @@ static bool lock_info_run(struct request *r, bson_t *reply, struct error *err) {
 
 // --- compact ---
 
-static uint32_t file_at(const struct collection *c, size_t i) { // 0 to n_files
+static uint32_t file_at(const struct collection *c, size_t i) { // i == n_files selects the ids file
   return i < c->n_files ? c->files[i]->id : IDS_FILE;
 }
 
-// Writes wait for one file at a time.
+// Compacts one file at a time. Writes wait during each file, and continue between the files.
 static bool compact_files(struct operation *op, struct node *n, const struct collection *c, int64_t *freed,
                           struct error *err) {
   enum { BETWEEN_MS = 10 };
@@ -196,7 +200,7 @@ static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// --- cluster parameters, of a replica set by itself: in a cluster they are the routers' business ---
+// --- cluster parameters of a plain replica set; in a sharded cluster, the routers handle them ---
 
 static const bson_t *stored(struct node *n, struct arena *a, const char *ns, const char *name) {
   bson_value_t id = value_str(name);

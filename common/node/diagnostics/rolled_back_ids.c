@@ -30,7 +30,7 @@ static bool read_ids(const struct request *r, struct search *s, struct error *er
   return true;
 }
 
-// A damaged file counts up to the damage.
+// Searches one rollback file. A damaged file is read up to the damage.
 static bool search_file(struct operation *op, struct search *s, const char *path, struct error *err) {
   bson_reader_t *reader = bson_reader_new_from_file(path, NULL);
   if (!reader) return error_set(err, ERR_OperationFailed, "Cannot open the rollback file %s", path);

@@ -99,8 +99,7 @@ static void append_stored_sections(struct request *r, bson_t *reply) {
   if (doc_bool(r->body, "oplog", false)) append_oplog(r->op, n, reply);
 }
 
-// Pages of the process, from the kernel.
-// Test suites skip their tests of transactions unless the name is "wiredTiger".
+// Test suites skip their tests of transactions unless the engine's name is "wiredTiger".
 static void append_storage_engine(bson_t *reply) {
   BCON_APPEND(reply, "storageEngine", "{", "name", "wiredTiger", "storedIn", "sqlite", "supportsCommittedReads",
               BCON_BOOL(true), "persistent", BCON_BOOL(true), "readOnly", BCON_BOOL(false), "}");

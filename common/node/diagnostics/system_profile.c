@@ -64,7 +64,7 @@ struct profile_scan {
   const char *ns;
   const struct query *query;
   struct arena *arena, *row;
-  uint64_t first, end;   // numbers still to be read
+  uint64_t first, end;   // the numbers of the entries that remain to be read
   struct sorter *sorter; // NULL: not sorted (yet)
 };
 

@@ -1,4 +1,4 @@
-// Counts how collections and indexes are used, and how long it takes: for $collStats and $indexStats.
+// Counts the operations on collections and indexes, and measures their latency, for $collStats and $indexStats.
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +12,8 @@ enum { KINDS = 3, BUCKETS = 32 };
 
 struct usage {
   int64_t ops[KINDS], micros[KINDS];
-  int64_t buckets[][BUCKETS]; // of a collection, for each kind: those that took 2^i microseconds, or up to twice that
+  // A collection's histogram for each kind. Bucket i counts the operations that took 2^i to 2^(i+1) microseconds.
+  int64_t buckets[][BUCKETS];
 };
 
 struct index_usage_key {
@@ -37,7 +38,8 @@ void usage_count(struct node *n, const uint8_t uuid[16], enum usage_kind kind, i
   u->buckets[kind][bucket < BUCKETS ? bucket : BUCKETS - 1]++;
 }
 
-// An index's own count is kept in the same map, under the longer key.
+// Returns an index's counters. They are in the same map as those of collections, under a key that includes the index
+// id.
 static struct usage *index_usage_of(struct node *n, const uint8_t uuid[16], uint32_t index_id, bool make) {
   struct index_usage_key key;
   memset(&key, 0, sizeof key);
@@ -60,7 +62,7 @@ int64_t usage_index_ops(struct node *n, const uint8_t uuid[16], uint32_t index_i
   return u ? u->ops[USAGE_READ] : 0;
 }
 
-static void append_histogram(const int64_t *buckets, bson_t *out) { // buckets NULL: all are empty
+static void append_histogram(const int64_t *buckets, bson_t *out) { // `buckets` is NULL if all buckets are empty
   bson_t array;
   struct bson_array list = {.bson = &array};
   BSON_APPEND_ARRAY_BEGIN(out, "histogram", &array);

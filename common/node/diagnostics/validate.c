@@ -67,7 +67,7 @@ static bool attempt_counts(struct request *r, struct collection *c, struct valid
     if (!x->ready) continue;
     if (!count_by_index(r, c, x, &keys, err)) return false;
     bool plausible = x->form->sparse || x->partial_filter || x->form->type == &wildcard_type || keys == v->records;
-    // Counts of different moments agree only when nothing was written between them.
+    // The counts were taken at different times, so they are comparable only if nothing was written in between.
     bool comparable = store_last_change(c->store) == from;
     report_index(v, x, keys, plausible || !comparable);
     if (plausible) continue;

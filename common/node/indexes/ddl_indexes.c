@@ -92,7 +92,8 @@ static bool same_options(struct arena *a, const bson_t *x, const bson_t *y, enum
          same_filter(a, x, y, likeness);
 }
 
-// ... and those that only a change of the index that is there can make the same.
+// Compares the options that do not distinguish two indexes. If they differ, the request conflicts with the existing
+// index.
 static bool same_use(const bson_t *x, const bson_t *y) {
   bool own = type_of(x) == &wildcard_type || same_own_options(x, y, true);
   return own && doc_i64(x, "expireAfterSeconds", -1) == doc_i64(y, "expireAfterSeconds", -1) &&
@@ -110,9 +111,10 @@ static bool same_key(struct arena *a, const bson_t *x, const bson_t *y) {
   return doc_equal_bytes(kx, ky) || shard_key_equal_patterns(kx, ky);
 }
 
-// Which of the indexes `there` is the wanted one, n: none; err when another one is in its place. Indexes of one key can
-// stand beside each other when an option sets them apart. client: it asks, and not another shard's copy, which a
-// collMod may be changing at this moment.
+// Finds the index in `there` that matches `spec`, and sets *found to its position, or to `n` if there is none. Fails if
+// a different index conflicts with `spec`. Several indexes can have the same key if an option distinguishes them.
+// `client` is false if the specification is copied from another shard. It is then compared less strictly, because a
+// collMod may be changing that index at this moment.
 static bool find_existing(struct arena *a, const bson_t *const *there, size_t n, const bson_t *spec, bool client,
                           size_t *found, struct error *err) {
   size_t named = n, same = n;
@@ -147,8 +149,9 @@ static bool find_existing(struct arena *a, const bson_t *const *there, size_t n,
                                     doc_str(there[same], "name", ""));
 }
 
-// A unique index over a sharded collection can be kept only where the shard key or _id leads it. One that is not
-// sharded may have a key, too: by which it was moved. Without a version check it is a copy of what another shard has.
+// Checks that a sharded collection can enforce a unique index, which must begin with the shard key or with _id. An
+// unsharded collection can also have a stored shard key, by which it was moved, so the check depends on the access. A
+// request without a version check copies an index from another shard, and it is not checked.
 static bool check_unique(const struct ddl *d, const struct collection *c, const bson_t *spec, struct error *err) {
   struct arena *a = d->op->arena;
   bool unique = doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false);
@@ -171,7 +174,7 @@ static bool means_id_index(struct arena *a, const struct collection *c, const bs
          (!index_is_internal(c, c->indexes[0]) || !strcmp(doc_str(spec, "name", ""), c->indexes[0]->name));
 }
 
-// The _id index is there, and has the collection's collation.
+// The _id index always exists, so a request for it must have the collection's collation.
 static bool check_id_collation(struct arena *a, const struct collection *c, const bson_t *spec, struct error *err) {
   bson_t wanted, own;
   if (same_collation(spec, c->options)) return true;
@@ -182,7 +185,8 @@ static bool check_id_collation(struct arena *a, const struct collection *c, cons
                    doc_doc(c->options, "collation", &own) ? doc_text(a, &own) : "{ locale: \"simple\" }");
 }
 
-// That of a clustered collection is none that it has besides its documents.
+// Returns the number of indexes to report. A clustered index does not count, because it is not separate from the
+// documents.
 static int32_t count_indexes(const struct collection *c) {
   return collection_public_indexes(c) - c->traits->clustered;
 }
@@ -196,11 +200,12 @@ static bool is_empty(const struct collection *c) {
 
 struct wanted {
   const bson_t *specs[MAX_INDEXES];
-  uint32_t ids[MAX_INDEXES]; // of those to build or to wait for
+  uint32_t ids[MAX_INDEXES]; // the ids of the indexes to build or to wait for
   size_t n_specs, n_ids;
 };
 
-// An index is made with its collection's collation, unless its spec says one. Those of another shard's copy say all.
+// Normalises the specifications. An index without a collation inherits that of its collection. Specifications that are
+// copied from another shard are already complete, so they inherit nothing.
 static bool normalise_all(struct ddl *d, const struct collection *c, const bson_t *specs, struct wanted *out,
                           struct error *err) {
   struct arena *a = d->op->arena;
@@ -276,8 +281,8 @@ static bool build(struct ddl *d, const uint8_t uuid[16], const struct wanted *wa
   return d->builds || index_builds_follow(d->op, d->node, builds, err);
 }
 
-// invariant: it does not wait for the namespace, which its own transaction may have. Where it fails the transaction
-// ends, and with it what was declared.
+// invariant: this function does not wait for the namespace lock, which its own transaction may hold. If it fails, the
+// transaction aborts, and that discards the declarations.
 bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
                            struct create_indexes_result *out, struct error *err) {
   struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
@@ -344,12 +349,12 @@ bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, stru
 struct drops {
   struct arena *arena;
   const struct collection *c;
-  struct shard_key key; // n 0: not sharded
-  bool *gone;           // of each index of the collection
+  struct shard_key key; // key.n is 0 if the collection is not sharded
+  bool *gone;           // for each index of the collection, whether it is to be dropped
 };
 
-// An index by which a sharded collection finds its ranges. That of a hashed key may be dropped, as in MongoDB: chunks
-// then stay where they are until it is made again.
+// Returns true if a sharded collection can find its ranges with this index. As in MongoDB, the index of a hashed key
+// may be dropped, and chunks then do not migrate until it is created again.
 static bool serves_shard_key(const struct drops *d, const struct index *x) {
   return d->key.n && d->key.hashed < 0 && shard_key_leads(&d->key, x->key) && !x->sparse && !x->partial_filter &&
          !x->form->collation && index_form_is_of_values(x->form);
@@ -381,7 +386,7 @@ static void drop_all(struct drops *d) {
     d->gone[i] = !serves_shard_key(d, d->c->indexes[i]) && !index_is_internal(d->c, d->c->indexes[i]);
 }
 
-// A collection cannot do without its _id index, nor a sharded one without an index that its shard key leads.
+// Checks that the drop keeps the _id index and, in a sharded collection, an index that begins with the shard key.
 static bool keeps_needed(const struct drops *d, struct error *err) {
   bool dropped = false, left = false;
   for (size_t i = 0; i < d->c->n_indexes; i++) {

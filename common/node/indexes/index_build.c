@@ -1,9 +1,10 @@
 // Builds indexes over documents that exist already, in slices that the primary paces.
 //
-// The index is declared: every write from that entry on maintains it. The build then adds file after file what was
-// there before, a slice of rids an entry; adding a document's keys again changes nothing, so a new primary may begin
-// anew. A duplicate key of a unique index is a result of the slice, recorded by the store: the index is then removed
-// again. When all files are done the index is declared ready, and reads use it.
+// A build begins with a log entry that declares the index, and every later write maintains it. The build then adds the
+// existing documents file by file, with one log entry for each slice of record ids. Adding a document's keys again has
+// no effect, so a new primary may start from the beginning.
+// If a slice meets a duplicate key in a unique index, the store records that, and the index is removed again. When all
+// files are done, the index is declared ready, and reads begin to use it.
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,7 +28,7 @@
 
 enum {
   RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
-  SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
+  SLICES_AT_ONCE = 10, // These slices share one sync of the log, but a write may have to wait for all of them.
 };
 
 struct build_key {
@@ -38,7 +39,7 @@ struct build_key {
 struct index_build {
   struct node *node;
   struct build_key key;
-  struct arena *arena; // of the error's extra fields
+  struct arena *arena; // holds the error's extra fields
   struct error err;
   bool done;
   bool incomplete; // the last step found a file that needs another slice
@@ -51,7 +52,7 @@ static void free_build(struct index_build *b) {
   free(b);
 }
 
-// The index as it is now; NULL: it, or its collection, is gone.
+// Returns the current version of the collection and sets *index. Returns NULL if either has been dropped.
 static struct collection *build_target(const struct index_build *b, const struct index **index) {
   struct collection *c = store_collection_by_uuid(b->node->store, b->key.uuid);
   *index = NULL;
@@ -89,7 +90,7 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 
 struct round {
   int64_t starts[SLICES_AT_ONCE];
-  int32_t rids[SLICES_AT_ONCE]; // 0 writes buffered rows
+  int32_t rids[SLICES_AT_ONCE]; // the number of record ids in each slice; 0 writes the buffered rows
   size_t n;
   int64_t end; // the last record id that the round reads, or INT64_MAX if it reaches the end of the file
 };
@@ -130,10 +131,11 @@ static bool build_file(struct operation *op, struct index_build *b, uint32_t fil
       return error_set(err, ERR_IndexBuildAborted, "Index build aborted: the index or its collection was dropped");
     const struct range_file *f = collection_file(c, file);
     const struct build_progress *p = f ? build_progress_of(f, i->id) : NULL;
-    if (!p) return true; // the file has gone, and its documents with it
+    if (!p) return true; // the file has been removed with its documents
     if (p->failed) return report_failure(b, p->failed, err);
     if (p->duplicate) return report_duplicate(b, file, p->duplicate_rid, err);
-    if (p->done && !first) return true; // a new primary learns by one more slice of duplicates that came since
+    // A finished file still gets one more slice, which tells a new primary of duplicates that have appeared since.
+    if (p->done && !first) return true;
     struct round r = next_round(f, p);
     int64_t end = i->form->regex_filter ? r.end : 0;
     if (end > decided) { // Otherwise the applier would evaluate the filter, and all writes would wait for it.
@@ -160,7 +162,8 @@ static bool build_all(struct operation *op, struct index_build *b, struct error 
   return true;
 }
 
-// Why a build was refused is kept like a command's answer (ddl_retries.h), under this key.
+// Computes the key under which the error of a failed build is recorded, like the reply of a DDL command
+// (ddl_retries.h).
 static void refusal_key(const struct build_key *of, uint8_t key[16]) {
   memcpy(key, of->uuid, sizeof of->uuid);
   for (size_t i = 0; i < sizeof of->id; i++) key[i] ^= (uint8_t)(of->id >> (8 * i));
@@ -168,7 +171,7 @@ static void refusal_key(const struct build_key *of, uint8_t key[16]) {
 
 static void note_refusal(struct arena *a, const struct index_build *b, struct write *w, const struct error *why) {
   bson_t *reply = arena_bson(a);
-  struct error ignored; // who asks later hears that it was aborted
+  struct error ignored; // without the record, a later request reports only that the build was aborted
   uint8_t key[16];
   refusal_key(&b->key, key);
   reply_error(reply, why);
@@ -190,7 +193,7 @@ static bool is_complete(const struct collection *c, const struct index *i) {
   return true;
 }
 
-// The last entry: ready (refusal NULL), or gone.
+// Writes the build's last entry. It marks the index as ready if `refusal` is NULL, and removes the index otherwise.
 static bool conclude(struct operation *op, struct index_build *b, const struct error *refusal, struct error *err) {
   bool ready = !refusal;
   struct write *w = write_begin(op, b->node->repl);
@@ -250,7 +253,8 @@ static void run_build(struct operation *op, void *arg) {
   map_remove(n->own->builds, &b->key, sizeof b->key);
   event_signal(&n->own->builds_changed);
   if (!b->waiters) free_build(b);
-  // Only the documents can end a build. If this member is still primary, no successor will resume it.
+  // Only an error in the documents aborts a build, so any other failure is retried here. If this member is still
+  // primary, no successor would resume the build.
   if (!concluded && op_sleep(op, RETRY_MS, NULL) && repl_in_office(n->repl)) index_builds_resume(n);
 }
 
@@ -271,7 +275,7 @@ struct index_build *index_build_start(struct node *n, const struct collection *c
     node_background(n, "index build", run_build, b);
     return b;
   }
-  return NULL; // ready, or not there
+  return NULL; // the index is ready or does not exist
 }
 
 void index_build_set_conflicts(struct index_build *b) {
@@ -285,7 +289,7 @@ bool index_build_wait(struct operation *op, struct index_build *b, struct error 
   WAITING(op, work, "{detail}", .detail = "the index build");
   while (ok && !b->done) ok = event_wait(op, changed, err);
   b->waiters--;
-  if (!b->done) return false; // killed: the build goes on
+  if (!b->done) return false; // the waiter was interrupted, and the build continues
   if (ok && b->err.code) {
     error_copy(err, &b->err, op->arena);
     ok = false;
@@ -327,7 +331,8 @@ bool index_builds_await(struct operation *op, struct node *n, const uint8_t uuid
     if (!i) return true;
     struct index_build *b = index_build_start(n, c, i->id);
     struct error why = {0};
-    if (index_build_wait(op, b, &why) || refused_by_documents(why.code)) continue; // ready, or removed
+    // The index is ready or has been removed.
+    if (index_build_wait(op, b, &why) || refused_by_documents(why.code)) continue;
     *err = why;
     return false;
   }

@@ -1,4 +1,4 @@
-// What a client may ask of an index, in the form in which it is stored.
+// Validates a client's index specification, and converts it to the stored form.
 #include <math.h>
 #include <string.h>
 
@@ -96,13 +96,13 @@ static const char *const type_texts[] = {
 static const struct index_option {
   const char *name;
   enum value_kind type;
-  enum { IGNORED, KEPT, REFUSED } use; // IGNORED: says only how to build, or is read elsewhere
+  enum { IGNORED, KEPT, REFUSED } use; // An IGNORED option only affects how the index is built, or other code reads it.
 } OPTIONS[] = {
     {"key", DOCUMENT, IGNORED},
     {"name", TEXT, IGNORED},
     {"v", NUMBER, IGNORED},
     {"ns", ANY, IGNORED},
-    {"background", FLAG, KEPT}, // means nothing, but is listed
+    {"background", FLAG, KEPT}, // has no effect, but listIndexes shows it
     {"dropDups", FLAG, IGNORED},
     {"unique", FLAG, KEPT},
     {"sparse", FLAG, KEPT},
@@ -124,7 +124,7 @@ static const struct index_option {
     {"finestIndexedLevel", NUMBER, REFUSED},
     {"storageEngine", DOCUMENT, IGNORED},
     {"prepareUnique", FLAG, KEPT},
-    {"clustered", FLAG, IGNORED}, // said of the _id index alone
+    {"clustered", FLAG, IGNORED}, // applies only to the _id index
 };
 
 static const struct index_option *find_index_option(const char *name) {
@@ -158,7 +158,7 @@ static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind 
   if (type == FLAG) {
     bson_iter_t copy = *it;
     bool is_set = value_truthy(bson_iter_value(&copy));
-    // As MongoDB keeps them: only of `sparse` and `background` a false, too.
+    // Like MongoDB, omit a flag that is false, except for `sparse` and `background`.
     if (is_set || (BSON_ITER_HOLDS_BOOL(it) && (!strcmp(name, "sparse") || !strcmp(name, "background"))))
       BSON_APPEND_BOOL(out, name, is_set);
     return true;
@@ -190,14 +190,15 @@ static bool take_option(struct arena *a, const struct index_type *type, const bs
     return error_set(err, ERR_TypeMismatch, "The field '%s' has value %s, which is not convertible to %s", name,
                      value_text(a, bson_iter_value(&at)), type_texts[o->type]);
   }
-  if (o->use == REFUSED && type->options && string_in_list(name, type->options)) return true; // its own business
+  // The index type handles this option itself.
+  if (o->use == REFUSED && type->options && string_in_list(name, type->options)) return true;
   if (!strcmp(name, "wildcardProjection"))
     return error_set(err, ERR_BadValue, "The field 'wildcardProjection' is only allowed in 'wildcard' indexes");
   if (o->use == REFUSED) return error_set(err, ERR_CannotCreateIndex, "index option '%s' is not supported", name);
   return o->use == IGNORED || keep_option(a, it, o->type, out, err);
 }
 
-// 1 and 2 are the versions that there are; both are kept the same way.
+// Reads the index version, which must be 1 or 2. Both versions are stored in the same way.
 static bool read_version(struct arena *a, const bson_t *spec, int32_t *out, struct error *err) {
   bson_value_t v;
   int64_t n = 2;
@@ -213,7 +214,8 @@ static bool read_version(struct arena *a, const bson_t *spec, int32_t *out, stru
                    "Invalid index specification: cannot create an index with version v=%lld", (long long)n);
 }
 
-// The _id index is there already, and as it is; nothing else has its name.
+// Checks that a specification of the _id index asks for no other options, because that index already exists. No other
+// index may have the name "_id_".
 static bool check_id_index(struct arena *a, const bson_t *spec, const bson_t *key, const char *name,
                            struct error *err) {
   bson_iter_t it;
@@ -235,7 +237,8 @@ static bool check_id_index(struct arena *a, const bson_t *spec, const bson_t *ke
   return true;
 }
 
-// The last field, as a whole number. What MongoDB says stands before and after the specification.
+// Appends expireAfterSeconds as the last field, converted to an integer. As in MongoDB, the error messages quote the
+// specification.
 static bool take_expiry(struct arena *a, const bson_t *spec, const bson_t *key, bson_t *out, struct error *err) {
   bson_value_t v;
   int32_t seconds;

@@ -22,8 +22,8 @@
 #include "common/store/reads/scan.h"
 
 enum {
-  LOOK_MS = 1000, // how soon a change of the parameters counts
-  BATCH = 100,    // documents that one command deletes: a log entry, a few milliseconds
+  LOOK_MS = 1000, // how often the monitor checks its parameters for changes
+  BATCH = 100,    // the documents that one command deletes, which takes one log entry and a few milliseconds
 };
 
 struct ttl_monitor {
@@ -81,7 +81,7 @@ struct pass {
   size_t n, cap;
 };
 
-// As the index is now. NULL: it, or its collection, is gone.
+// Returns the current version of the collection and sets *out. Returns NULL if the collection or its TTL index is gone.
 static struct collection *find_index(const struct ttl_monitor *m, const struct ttl_index *t, const struct index **out) {
   struct collection *c = store_collection_by_uuid(m->node->store, t->uuid);
   *out = NULL;
@@ -97,7 +97,8 @@ static struct key date_key(struct arena *a, int64_t ms, bool descending) {
   return key_copy(a, &encoded);
 }
 
-// All dates up to `until`, and no other values. Of an array each date has its key, so that the earliest one counts.
+// Returns the key range of all dates up to `until`, without values of other types. Each date in an array has its own
+// key, so the earliest one makes the document expire.
 static struct key_range dates_until(struct arena *a, const struct index *i, int64_t until) {
   bson_iter_t field;
   bool descending = doc_first(i->key, &field) && iter_i64(&field) < 0;
@@ -105,7 +106,8 @@ static struct key_range dates_until(struct arena *a, const struct index *i, int6
   return (struct key_range){.low = descending ? last : first, .high = key_prefix_end(a, descending ? first : last)};
 }
 
-// The statement for one document: it must still be there and still have expired. (An _id stays as it is.)
+// Adds the delete statement for one document. Its filter checks that the document is still expired. A condition on _id
+// needs no such check, because an _id never changes.
 static void add_delete(struct bson_array *deletes, const struct index *i, const bson_value_t *id, int64_t until) {
   bson_t condition;
   bson_iter_t field = doc_iter(i->key);
@@ -134,7 +136,7 @@ struct expiry {
   int64_t until, deleted;
 };
 
-// Statements for the next documents of the scan, which is saved then.
+// Adds the delete statements for the scan's next documents, and then saves the scan.
 static void next_deletes(struct expiry *e, struct bson_array *deletes, bool *more, struct error *err) {
   struct scan_row row;
   while (deletes->n < BATCH && (*more = scan_next(e->scan, &row, err))) {
@@ -151,7 +153,7 @@ static bool delete_batch(struct operation *op, void *ctx, bool *more, struct err
   bson_t *cmd = arena_bson(op->arena), *reply = arena_bson(op->arena);
   struct bson_array deletes = {.bson = arena_bson(op->arena)};
   const struct collection *now = store_collection_by_uuid(e->m->node->store, e->c->uuid);
-  if (!now || strcmp(now->ns, e->c->ns) != 0) { // dropped or renamed: the next pass sees where it is
+  if (!now || strcmp(now->ns, e->c->ns) != 0) { // it was dropped or renamed; the next pass finds it under its new name
     *more = false;
     return true;
   }
@@ -162,7 +164,8 @@ static bool delete_batch(struct operation *op, void *ctx, bool *more, struct err
   BSON_APPEND_ARRAY(cmd, "deletes", deletes.bson);
   BSON_APPEND_BOOL(cmd, "ordered", false);
   BSON_APPEND_BOOL(cmd, EXPIRY_FIELD, true);
-  // Under whatever placement is known when the documents are deleted. A member outside a cluster rejects versions.
+  // The ignored version applies whichever placement the shard knows at the time of the delete. A member outside a
+  // sharded cluster rejects versions, so it gets none.
   struct chunk_version any = chunk_version_ignored();
   if (!e->c->internal && node_cluster_role(e->m->node, op->arena)) chunk_version_append(cmd, "shardVersion", &any);
   if (!dispatch_local(e->m->node->dispatcher, op, e->c->db, cmd, reply, err)) return false;
@@ -187,17 +190,18 @@ static bool expire_index(struct operation *op, struct ttl_monitor *m, const stru
   return ok || error_prefix(err, "%s, index %s", c->ns, i->name);
 }
 
-// --- all of them ---
+// --- all indexes ---
 
 static bool collect(void *ctx, struct collection *c) {
   struct pass *p = ctx;
   if (!strcmp(c->db, "local") || namespace_is_aside(c->ns)) return true;
-  for (size_t i = 0; i < c->n_indexes; i++) { // the first one, of _id, expires in clustered collections
+  // includes the _id index, which can expire documents in a clustered collection.
+  for (size_t i = 0; i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
     if (!x->ready || index_expiry_seconds(c, x) < 0) continue;
     bson_iter_t field;
     if (!doc_first(x->key, &field) || BSON_ITER_HOLDS_UTF8(&field)) {
-      p->m->skipped++; // the hash of a date does not tell when it was
+      p->m->skipped++; // a hashed index cannot find a range of dates
       continue;
     }
     p->list = arena_grow(p->arena, p->list, p->n, &p->cap, sizeof *p->list);

@@ -1,11 +1,13 @@
-// Deletes documents whose time has come: those with a date in a TTL index that is expireAfterSeconds ago or longer.
+// The TTL monitor deletes expired documents. A document has expired if its date in a TTL index is at least
+// expireAfterSeconds in the past.
 //
-// A pass over all such indexes begins every ttlMonitorSleepSecs, on the primary alone, unless ttlMonitorEnabled is off.
+// The primary starts a pass over all TTL indexes every ttlMonitorSleepSecs, unless ttlMonitorEnabled is off.
 //
 // Invariants
-// - Documents go by the delete command, with a placement check as a router's: only those that this shard owns, never
-//   in a range's critical section, and a range on its way to another shard takes the deletion along.
-// - Whether a document has expired is decided again in the step that deletes it.
+// - The monitor uses the delete command, with the same version check as a routed request. It therefore deletes only
+//   documents that this shard owns, it never writes during a critical section, and a running migration transfers its
+//   deletions to the recipient.
+// - The step that deletes a document checks again that the document has expired.
 #ifndef SHARDLET_NODE_TTL_H
 #define SHARDLET_NODE_TTL_H
 
@@ -13,17 +15,17 @@
 
 #define EXPIRY_FIELD "$_expiry" // marks the monitor's delete commands
 
-struct ttl_monitor *ttl_monitor_new(struct node *n); // adds its parameters
+struct ttl_monitor *ttl_monitor_new(struct node *n); // also adds the monitor's parameters to the node
 void ttl_monitor_free(struct ttl_monitor *m);        // NULL is allowed
-void ttl_monitor_start(struct ttl_monitor *m);       // a fiber of the node's, which node_stop() ends
+void ttl_monitor_start(struct ttl_monitor *m);       // Starts a background fiber, which node_stop() ends.
 
 // Runs the command _shardletExpire: one pass, also if ttlMonitorEnabled is off. Replies with the count `deleted`.
 bool ttl_run_expire(struct request *r, bson_t *reply, struct error *err);
 
 void ttl_monitor_status(const struct ttl_monitor *m, bson_t *metrics); // serverStatus.metrics.ttl
 
-// An index's expireAfterSeconds as it is kept. err InvalidOptions: no number, negative, or (unless what is above it
-// becomes it) above INT32_MAX.
+// Converts an index's expireAfterSeconds to the stored value. Fails with InvalidOptions if it is not a number or is
+// negative. A value above INT32_MAX is reduced to that limit if `clamp` is set, and rejected otherwise.
 bool ttl_seconds(const bson_value_t *v, bool clamp, int32_t *out, struct error *err);
 
 #endif

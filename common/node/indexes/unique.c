@@ -1,7 +1,7 @@
-// Unique indexes: which keys a change of a document takes and frees, and the error of a duplicate.
+// Enforces unique indexes. It determines the keys that a change adds and removes, and builds the duplicate key error.
 //
-// Keys that are taken and keys that are freed are locked until the change is applied: nobody else evaluates against
-// them meanwhile, and a later statement of the same batch waits until it sees them as they will be.
+// Both the added and the removed keys stay locked until the change is applied. No other write can thus depend on them
+// in the meantime, and a later statement of the same batch waits until it can see their new state.
 #include "common/base/hex.h"
 #include "common/bson/doc_array.h"
 #include "common/node/crud/write_batch.h"
@@ -108,7 +108,7 @@ bool index_values_of_key(struct arena *a, const struct collation *c, const bson_
   return s.found_len && !s.rest.len;
 }
 
-// A string under a collation is named by its sort key: other strings have it, too.
+// Reports a string under a collation by its sort key, because different strings can share that key.
 static void add_sort_key(struct arena *a, const struct collation *c, const char *field, const bson_value_t *v,
                          bson_t *shown, bson_t *hex) {
   bson_value_t key = collation_value(a, c, v);
@@ -170,8 +170,9 @@ static bool find_unwritten_owner(struct batch *b, struct collection *c, const st
   return found;
 }
 
-// Whether another document than `rid` has the key, under its lock. STEP_FAILED: a conflict with what others did since a
-// transaction's view; *taken: the caller says which key.
+// Sets *taken if a document other than `rid` has the key, whose lock the caller holds. The caller reports the
+// duplicate. Returns STEP_FAILED with WriteConflict if another write has changed the key since the transaction's
+// snapshot.
 static enum step find_owner(struct batch *b, struct collection *c, const struct index *i, struct key key, int64_t rid,
                             bool *taken, struct error *err) {
   struct view *v = b->access->view;
@@ -187,7 +188,7 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
     seen = applied;
     then = true;
   }
-  // Its own writes count: they take keys, and free them.
+  // The transaction's own writes can take and free keys without a conflict.
   bool conflict = then ? view_changed(v, c, seen) : now && !view_wrote(v, c, applied);
   *taken = then && seen != rid;
   if (!conflict || !b->transaction) return STEP_DONE; // batch_may_act() notices a change below the overlay
@@ -207,7 +208,7 @@ static enum step await_prepared_owner(struct batch *b, struct collection *c, con
   return batch_lock_document(b, c, rid, err);
 }
 
-// _id: taken by an insert only, since it never changes.
+// Locks and checks the _id. Only an insert needs this, because an _id never changes.
 static enum step check_id(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after,
                           struct error *err) {
   bson_value_t id;
@@ -235,13 +236,14 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   return STEP_FAILED;
 }
 
-// A document that was stored before indexes were asked stays as changeable as it was.
+// Returns true if the index accepts the new version, or if it would not accept the old one either. A document that was
+// stored before indexes checked their documents thus remains updatable.
 static bool is_taken(const struct index *i, const bson_t *before, const bson_t *after, struct error *err) {
   return index_form_takes(i->form, after, err) || (before && !index_form_takes(i->form, before, NULL));
 }
 
-// Whether an index takes a large document may take long to say (a geometry of many points): that is found out in the
-// pool, without locks, and counts if the document is still the same then.
+// The check whether an index accepts a large document, such as a geometry with many points. It can be slow, so it runs
+// in the thread pool without locks. Its result is used if the document is still the same afterwards.
 struct taking {
   struct taking *next;
   const bson_t *spec;
@@ -330,7 +332,7 @@ static bool continues(struct batch *b, size_t k, struct error *err) {
   return (k + 1) % KEYS_PER_CHECK || op_check(b->op, err);
 }
 
-// The keys are made in `a`.
+// Locks and checks the change's keys in one index. The keys are allocated from `a`.
 static enum step check_index(struct batch *b, struct arena *a, struct collection *c, const struct index *i,
                              const bson_t *before, const bson_t *after, int64_t rid, struct error *err) {
   struct index_keys old = {0}, new;
@@ -339,7 +341,7 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
   if (new.n >= KEYS_PER_CHECK && !op_check(b->op, err)) return STEP_FAILED;
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;
   if (step != STEP_DONE) return step;
-  if (!i->unique && !i->prepare_unique) return STEP_DONE; // that the document can be indexed is all there is to know
+  if (!i->unique && !i->prepare_unique) return STEP_DONE; // a non-unique index only has to accept the document
   if (before && !(i->ready ? index_form_stored_keys : index_form_keys)(a, i->form, before, &old, err))
     return STEP_FAILED;
   for (size_t k = 0; k < old.n; k++) {

@@ -26,22 +26,22 @@ static bool lies_within(const struct interval *in, const struct interval *o) {
          (high < 0 || (high == 0 && (o->high_inclusive || !in->high_inclusive)));
 }
 
-// Whether every interval of `inner` lies within one of `outer`. Both lists are in order, and their intervals apart.
+// Returns true if every interval of `inner` lies within one of `outer`. Both lists are sorted and have no overlaps.
 static bool intervals_within(const struct field_bounds *inner, const struct field_bounds *outer) {
   size_t k = 0;
   for (size_t i = 0; i < inner->n; i++) {
     const struct interval *in = &inner->intervals[i];
     while (k + 1 < outer->n && value_compare(&outer->intervals[k].high, &in->low) < 0) k++;
-    // The next one has it where this one ends at the point with which it begins.
+    // If outer interval k ends at the value where `in` begins, the next outer interval may contain `in`.
     bool found = k < outer->n && lies_within(in, &outer->intervals[k]);
     if (!found && !(k + 1 < outer->n && lies_within(in, &outer->intervals[k + 1]))) return false;
   }
   return true;
 }
 
-// {path: condition} of a partial index follows from the query when the query's values of the path, each condition taken
-// alone (as for an array), lie within the condition's, and those say all of it. {$exists: true} follows from any bounds
-// without null.
+// Returns true if the query implies a partial index's {path: condition}. The query's bounds on the path must lie within
+// the condition's bounds, and those must be exact. The query's conditions are not intersected, because the field may be
+// an array. Any bounds that exclude null imply {$exists: true}.
 static bool implies_condition(struct arena *a, const struct match *m, const struct collation *c, const char *path,
                               const bson_t *condition) {
   bson_t *pattern = doc_of_int32(a, path, 1);
@@ -85,8 +85,9 @@ static bool bound(struct arena *a, const struct match *m, const struct index *in
   return bounds_build_for(a, m, &(struct bounds_index){pattern, c, p->arrays, choice}, out);
 }
 
-// A sparse index lacks the documents without any of its fields; it may answer only what such a document cannot match.
-// Bounds of the field's values say so, also for a hashed index, whose own bounds are of hashes.
+// Returns true if a document without the index's first field cannot match the filter. Only then may a sparse index
+// answer the query, because it omits the documents that have none of its fields. The test computes bounds on the
+// field's values, because the bounds of a hashed index are hashes.
 static bool first_field_excludes_missing(struct arena *a, const struct match *m, const struct index *index,
                                          const struct plan *p) {
   bson_iter_t first = doc_iter(index->key);
@@ -101,8 +102,8 @@ static bool first_field_excludes_missing(struct arena *a, const struct match *m,
   return !intervals_within(&missing, &values.fields[0]);
 }
 
-// Whether the filter says something of a field that the index has as places or words (of `path` alone, if it is given):
-// others find nothing in it, for documents without them are left out.
+// Returns true if the filter bounds a geospatial or text field of the index. If `path` is not NULL, only that field
+// counts. Other filters cannot use such an index, because it omits the documents that have no locations or words.
 static bool bounds_special(const struct index *index, const struct index_bounds *b, const char *path) {
   bson_iter_t it = doc_iter(index->key);
   for (size_t i = 0; i < b->n_fields && bson_iter_next(&it); i++) {
@@ -170,7 +171,8 @@ static void describe(const struct planning *g, const struct index *i, struct pla
   struct key_traits traits = {0};
   collection_index_traits(g->collection, i, &traits);
   if (v) view_index_traits(v, g->collection, i, &traits);
-  p->plain = memcmp(p->arrays, traits.arrays, sizeof p->arrays) != 0; // they are somewhere
+  // The traits must show where the multikey index has its arrays.
+  p->plain = memcmp(p->arrays, traits.arrays, sizeof p->arrays) != 0;
   memcpy(p->arrays, traits.arrays, sizeof p->arrays);
 }
 
@@ -180,7 +182,7 @@ static size_t leading_points(const struct index_bounds *b, size_t from) {
   return n;
 }
 
-// The first field of its keys is the path that it answers by.
+// Evaluates a wildcard index. The first field of its keys is the path that the query uses.
 static bool consider_wildcard(const struct planning *g, bool hinted, struct candidate *c) {
   const struct match *m = g->query->match;
   struct plan *p = &c->plan;
@@ -190,7 +192,7 @@ static bool consider_wildcard(const struct planning *g, bool hinted, struct cand
   return true;
 }
 
-// Whether each document that matches is within the bounds.
+// Returns true if the index has a key within the bounds for every matching document.
 static bool is_complete(const struct planning *g, const struct candidate *c) {
   const struct index *i = c->index;
   const struct index_bounds *b = &c->plan.bounds;
@@ -202,8 +204,9 @@ static bool is_complete(const struct planning *g, const struct candidate *c) {
 
 static void consider_order(const struct planning *g, struct candidate *c) {
   enum {
-    MOST_STATEMENTS = 1000, // that are open at once
-    MOST_BYTES = 1 << 20,   // of the filter, for all parts: each gets ranges of its own, while others wait
+    MOST_STATEMENTS = 1000, // the SQL statements that may be open at once
+    // Limits the filter's size times the number of parts, because each part's ranges are computed without yielding.
+    MOST_BYTES = 1 << 20,
   };
   const struct query *q = g->query;
   struct plan *p = &c->plan;
@@ -252,12 +255,13 @@ bool candidate_consider(const struct planning *g, const struct index *index, boo
   out->points = leading_points(&p->bounds, 0);
   out->unique_point = index->unique && out->points == p->bounds.n_fields;
   consider_order(g, out);
-  // An index that leaves documents out is narrow by itself.
+  // A sparse or partial index omits documents, so it is selective even without bounds.
   bool selects = (p->sparse || p->partial) && p->plain && match_demands_field(q->match, p->bounds.fields[0].path);
   selects |= g->whole_indexes && match_admits_whole_index(q->match, p->bounds.fields[0].path);
   bool useful = bounded || hinted || p->gives_sort || selects;
   if (useful || q->distinct) plan_use_keys(g->arena, q, g->access, p);
-  // The store finds a document by its _id directly; a row of the ids file is true only if the document is there.
+  // The store finds a document by its _id directly, so the keys alone save nothing. A row of the ids file is valid only
+  // if its document exists.
   if (index->id == 0 && (p->all_points || index->in_ids_file)) p->keys.alone = p->keys.picks = false;
   return useful || p->keys.value_fields == 1;
 }

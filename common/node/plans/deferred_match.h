@@ -1,4 +1,4 @@
-// Whether a document matches, where that may take long: it is then matched in a copy, while others run.
+// Tests whether a document matches a filter. If the test is slow, it is repeated on a copy, with yields allowed.
 #ifndef SHARDLET_NODE_DEFERRED_MATCH_H
 #define SHARDLET_NODE_DEFERRED_MATCH_H
 
@@ -6,27 +6,28 @@
 
 enum exec_status { EXEC_ROW, EXEC_END, EXEC_PAUSE, EXEC_ERROR };
 
-// A document that has changed so often while it was evaluated is not run after any more.
+// If a document has changed this many times during its evaluation, it is not simply evaluated again.
 enum { JUDGE_MOST_CHANGES = 2 };
 
 struct judge {
   const struct query *query;
   struct arena *parent;
-  struct arena *arena; // of the copy; NULL: there was none yet
-  const bson_t *doc;   // NULL: none at the moment
+  struct arena *arena; // holds the copy; NULL until the first copy is made
+  const bson_t *doc;   // the copy that is being tested; NULL = none
   int64_t rid;
   bool done, matches;
-  bool needs_present; // what matches is going to be changed
-  int changed;        // how often the document was another one afterwards
+  bool needs_present; // a write will change the matching document, so the result must be for its current version
+  int changed;        // how often the document has changed during its evaluation
 };
 
-// EXEC_ROW: it does; EXEC_END: it does not; EXEC_PAUSE (never with op NULL): judge_work(), and ask again. The query's
-// budget goes on to pause: the caller puts it to rest. A document that changes all the time counts as it was: *doc is
-// the copy then.
+// Returns EXEC_ROW if the document matches, and EXEC_END if it does not. After EXEC_PAUSE, call judge_work() and then
+// call this function again. It never pauses if `op` is NULL.
+// The query's budget stays in its pausing mode, so the caller must call work_rests(). If a document keeps changing, the
+// result for the copy counts, and *doc is set to that copy.
 enum exec_status judge_document(struct judge *j, const struct operation *op, int64_t rid, const bson_t **doc,
                                 struct error *err);
 bool judge_has_work(const struct judge *j);
-// With a budget that yields.
+// Tests the copy. The query's budget must allow yields.
 bool judge_work(struct operation *op, struct judge *j, struct error *err);
 
 #endif

@@ -21,24 +21,24 @@ struct executor {
   struct node *node;
   struct run_context x;
   struct plan *plan;
-  struct plan_run *run; // this one, or one of the trial's
+  struct plan_run *run; // points to `only`, or to one of the trial's runs
   struct plan_run only;
   struct trial *trial;    // NULL: the plan has no rivals
-  struct near_rows *near; // rows by distance; NULL: as the scan gives them
-  bool in_ring;           // ... one of their rings is being scanned
+  struct near_rows *near; // orders the rows by distance; NULL = they come in the order of the scan
+  bool in_ring;           // one of the rings of `near` is being scanned
   bool names_rows;
   uint64_t steps;               // calls of slice_is_over()
   bool resumed;                 // no row was read since the last pause
   bool saved;                   // other operations may have run since the last row
-  const char *ns;               // of the collection when it was opened
-  struct picks *picks;          // of a plan whose keys pick
-  bool picked;                  // ... all rows were offered
+  const char *ns;               // the collection's namespace when the executor was opened
+  struct picks *picks;          // the rows that a sort with a limit selects by their keys (plan->keys.picks)
+  bool picked;                  // all rows have been offered to `picks`
   struct text_ranking *ranking; // NULL unless the best text scores are chosen by the keys
   struct sorter *sorter;
-  bool sorted;  // the sorter has everything
-  bool to_sort; // it has, but sorting takes long
+  bool sorted;  // the sorter has received and sorted all rows
+  bool to_sort; // the sorter has all rows, but its sort is slow and waits for executor_work()
   size_t sort_limit;
-  int64_t told_keys, told_docs; // of the counters: what commands have in their effort
+  int64_t told_keys, told_docs; // the parts of the counters that were already added to the effort of commands
 };
 
 static void close_executor(void *arg) {
@@ -159,7 +159,8 @@ bool executor_work(struct operation *op, struct executor *e, struct error *err) 
   struct budget *b = e->x.query->options.budget;
   bool ok = true;
   if (!executor_has_work(e)) return true;
-  work_yields(op, b, NULL, NULL); // the scan is saved, and what is looked at is the executor's own
+  // The work may yield, because the scan is saved and the executor owns the data that it examines.
+  work_yields(op, b, NULL, NULL);
   if (e->to_sort) {
     ok = sorter_finish(e->sorter, b, err);
     e->sorted = ok;
@@ -349,7 +350,7 @@ static bool resume(struct executor *e, struct error *err) {
   e->resumed = true;
   if (e->x.writes || e->x.view) return true;
   const struct collection *now = store_collection_by_uuid(e->node->store, c->uuid);
-  if (now && strcmp(now->ns, e->ns) != 0 && !namespace_is_aside(now->ns)) // a resharding is no rename
+  if (now && strcmp(now->ns, e->ns) != 0 && !namespace_is_aside(now->ns)) // a resharding does not count as a rename
     return error_set(err, ERR_QueryPlanKilled, "collection renamed from '%s' to '%s'", e->ns, now->ns);
   return !c->traits->capped || !e->run->rows || e->run->done || plan_rows_keep_position(e->run->rows, err);
 }

@@ -1,4 +1,4 @@
-// The explain command: how a command would be answered and, when asked, what it examines. Nothing is written.
+// The explain command, which shows how a command would run and, on request, what it examines. It writes nothing.
 #include <stdio.h>
 #include <string.h>
 
@@ -24,22 +24,22 @@
 struct explaining {
   struct request *r;
   struct arena *arena;
-  const bson_t *command; // the inner one
+  const bson_t *command; // the command that is being explained
   const char *ns;
   bool execute, all_plans;
   bson_t *reply;
-  // --- filled by the family ---
+  // --- filled by the handler for the explained command ---
   struct reading *reading;
   struct plan_tree tree;
   struct exec_counters counters;
-  int64_t begun_us, millis; // millis: of a pipeline
+  int64_t begun_us, millis; // `millis` is the execution time of a pipeline
   bool optimized_pipeline;  // the plan answers a whole pipeline
-  struct error failure;     // of the execution; code 0 if it succeeded
+  struct error failure;     // the error of the execution; code 0 if it succeeded
 };
 
 // --- queryPlanner ---
 
-// The shape of a document: its values replaced, so that the same kind of query always has the same hash.
+// Appends the document with its values replaced, so that all queries of the same shape have the same hash.
 static void append_shape(struct arena *a, const bson_t *doc, bson_t *out) {
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
@@ -139,7 +139,7 @@ static bool is_sharded(const struct reading *r) {
   return r->access && r->access->filtered;
 }
 
-// --- the families ---
+// --- the explained commands ---
 
 static bool explain_find(struct explaining *x, struct error *err) {
   struct find *f;
@@ -195,7 +195,7 @@ static bool explain_distinct(struct explaining *x, struct error *err) {
   return run_rows(x, &x->tree.returned, err);
 }
 
-// The only statement of an update or delete.
+// Reads the statement of an update or delete command, which must have exactly one.
 static bool only_statement(struct explaining *x, const char *field, const bson_t **out, struct error *err) {
   const bson_t *list;
   if (!optional_doc(x->arena, x->command, field, true, &list, err)) return false;
@@ -271,7 +271,7 @@ static bool explain_delete(struct explaining *x, struct error *err) {
          open_write(x, &s.query, STAGE_DELETE, s.multi, err) && run_delete(x, s.multi, err);
 }
 
-// What findAndModify changes, as the statement of an update command.
+// Converts a findAndModify command to the equivalent statement of an update command.
 static const bson_t *as_statement(struct arena *a, const bson_t *command) {
   static const char *const names[][2] = {{"query", "q"},
                                          {"update", "u"},
@@ -313,7 +313,7 @@ static void append_query_part(struct explaining *x, bson_t *out) {
   if (x->execute) append_execution(x, out);
 }
 
-// What the plan does not answer follows as the pipeline's own stages.
+// Appends the plan as a $cursor stage, followed by the stages that the pipeline runs itself.
 static void append_stages(struct explaining *x, const bson_t *rest) {
   struct bson_array stages = BSON_ARRAY_BEGIN(x->reply, "stages");
   bson_t *one = BSON_ARRAY_BEGIN_DOC(&stages);
@@ -391,7 +391,7 @@ static void append_tail(struct explaining *x) {
   bson_append_document_end(x->reply, doc);
 }
 
-// Another word than these and queryPlanner was refused before (service/requests/known_fields.h).
+// Any verbosity other than these two and queryPlanner has already been rejected (service/requests/known_fields.h).
 static void set_verbosity(struct explaining *x, const char *verbosity) {
   x->all_plans = !strcmp(verbosity, "allPlansExecution");
   x->execute = x->all_plans || !strcmp(verbosity, "executionStats");
@@ -437,7 +437,7 @@ static bool run_family(struct explaining *x, const bson_iter_t *first, struct er
 bool explain_command(struct request *r, const bson_t *command, const char *verbosity, bson_t *reply,
                      struct error *err) {
   struct explaining *x = arena_zalloc(r->op->arena, sizeof *x);
-  x->r = arena_alloc(r->op->arena, sizeof *x->r); // as if the command had come alone
+  x->r = arena_alloc(r->op->arena, sizeof *x->r); // a copy of the request whose body is the inner command
   *x->r = *r;
   x->r->body = command;
   x->arena = r->op->arena;

@@ -130,7 +130,7 @@ static bool branches_say_all(const struct query *q, const struct plan *p) {
   return p->n_branches && match_is_or(q->match);
 }
 
-// What the index leaves of the filter, as match_describe() writes it; {} when nothing is left.
+// Returns the part of the filter that the index does not answer, in the format of match_describe(). It may be empty.
 static const bson_t *plan_residual(struct arena *a, const struct query *q, const struct plan *p) {
   bson_t *all = arena_bson(a), *out = arena_bson(a);
   match_describe(q->match, all);
@@ -152,7 +152,7 @@ static const bson_t *plan_residual(struct arena *a, const struct query *q, const
 
 // --- fields of a stage ---
 
-// How many rows a stage gave, from what the one loop counted.
+// Derives the number of rows that a stage has returned from the counters of the executor's loop.
 static int64_t rows_of(const struct plan_tree *t, enum stage_kind kind) {
   const struct exec_counters *c = t->counters;
   bool on_key = t->plan && t->plan->ownership == OWNERSHIP_ON_KEY;
@@ -174,7 +174,7 @@ static int64_t rows_of(const struct plan_tree *t, enum stage_kind kind) {
   }
 }
 
-// A limit, a count and a write end by themselves, and leave the stages below them where they are.
+// Returns true if the stage has reached its end. A limit, a count or a write can end before the stages below it do.
 static bool has_ended(const struct plan_tree *t, enum stage_kind kind) {
   if (kind == STAGE_EOF || kind == STAGE_FAST_COUNT || kind == t->shape.root) return true;
   return t->counters->ended || (kind == STAGE_LIMIT && t->returned == t->shape.limit);
@@ -195,7 +195,7 @@ static void append_execution(const struct plan_tree *t, enum stage_kind kind, bs
   BSON_APPEND_INT32(out, "isEOF", ended);
 }
 
-// The one range of a count: its ends in the index's order.
+// Appends the start or the end of a count's single range, in the order of the index.
 static void append_range_end(const struct index_bounds *b, bool end, bson_t *out) {
   bool inclusive = true;
   bson_t *key = DOC_BEGIN(out, end ? "endKey" : "startKey");
@@ -209,7 +209,7 @@ static void append_range_end(const struct index_bounds *b, bool end, bson_t *out
   BSON_APPEND_BOOL(out, end ? "endKeyInclusive" : "startKeyInclusive", inclusive);
 }
 
-// "a.b": ["a"]: the beginnings of a field's path that are arrays in some document.
+// Appends the prefixes of a field's path that are arrays in some document, for example "a.b": ["a"].
 static void append_array_paths(struct arena *a, const struct plan *p, size_t field, bson_t *out) {
   const char *path = p->bounds.fields[field].path;
   bson_t list;
@@ -222,7 +222,7 @@ static void append_array_paths(struct arena *a, const struct plan *p, size_t fie
   bson_append_array_end(out, &list);
 }
 
-// In the order in which they are read.
+// Appends the bounds in the order in which the scan reads them.
 static void append_bounds(struct arena *a, const struct plan *p, bson_t *out) {
   struct index_bounds b = p->bounds;
   if (b.n_fields) b.fields = arena_memdup(a, b.fields, b.n_fields * sizeof *b.fields);

@@ -1,6 +1,7 @@
-// A plan as explain shows it: a tree of stages, with what each examined.
+// Presents a plan as explain shows it: a tree of stages, each with the rows that it has examined.
 //
-// The executor is one loop; the stages are what it does, in order. Which there are, and where SHARDING_FILTER sits:
+// The executor is a single loop, and the stages describe its steps in order. This table shows the stages of each kind
+// of plan, including the position of SHARDING_FILTER:
 //
 //   no usable index                                       SHARDING_FILTER > COLLSCAN
 //   index covers the shard key, no residual filter        FETCH > SHARDING_FILTER > IXSCAN
@@ -14,7 +15,8 @@
 //   these, or parts of one index, each in the sort's order FETCH > SORT_MERGE > IXSCAN, IXSCAN...
 //   {_id: v}, not sharded                                 EXPRESS_IXSCAN
 //
-// A plan without FETCH still reads a document where its key does not say a value; totalDocsExamined counts these.
+// A plan without FETCH still reads a document if its key does not determine a needed value. totalDocsExamined counts
+// such documents.
 #ifndef SHARDLET_NODE_EXPLAIN_PLAN_H
 #define SHARDLET_NODE_EXPLAIN_PLAN_H
 
@@ -50,30 +52,30 @@ enum stage_kind {
 enum { MAX_STAGES = 10 };
 
 struct tree_shape {
-  enum stage_kind root;     // STAGE_COUNT, STAGE_UPDATE, STAGE_DELETE on top; STAGE_EOF: nothing on top
+  enum stage_kind root;     // the top stage: STAGE_COUNT, STAGE_UPDATE or STAGE_DELETE, or STAGE_EOF for none
   const bson_t *projection; // NULL = none
   bool projection_simple;
   int64_t skip, limit;
-  bool sharded; // the collection
+  bool sharded; // the collection is sharded
 };
 
 struct plan_tree {
   const struct query *query;
-  const struct plan *plan; // NULL: the collection is not there, or nothing is read
+  const struct plan *plan; // NULL if the collection does not exist or nothing is read
   struct tree_shape shape;
   enum stage_kind stages[MAX_STAGES]; // root first
   size_t n;
-  // What was examined; NULL: the plan only.
+  // The counters of the execution, or NULL if only the plan is shown.
   const struct exec_counters *counters;
-  int64_t returned; // by the root
+  int64_t returned; // the rows that the root stage has returned
   int64_t counted;
-  // Of a write that was not made.
+  // The results that an explained write would have had.
   int64_t would_match, would_modify;
   bool would_upsert;
 };
 
 void plan_tree_make(struct plan_tree *t, const struct query *q, const struct plan *p, const struct tree_shape *s);
-// The root's fields, with `inputStage` below.
+// Appends the fields of the root stage, with the lower stages nested in `inputStage`.
 void plan_tree_append(struct arena *a, const struct plan_tree *t, bson_t *out);
 
 #endif

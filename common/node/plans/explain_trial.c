@@ -21,7 +21,7 @@ void explain_rejected(struct arena *a, const struct trial *t, const struct tree_
 static const bson_t *tried(struct arena *a, const struct entrant *e, struct tree_shape shape) {
   struct plan_tree tree;
   bson_t *out = arena_bson(a), *stages = arena_bson(a);
-  shape.root = STAGE_EOF; // nothing is counted or written in a trial, nor sorted
+  shape.root = STAGE_EOF; // a trial does not count, write or sort
   plan_tree_make(&tree, e->run.x->query, &e->plan, &shape);
   tree.counters = &e->tried;
   tree.returned = e->plan.needs_sort || e->tried.matched < shape.skip ? 0 : e->tried.matched - shape.skip;

@@ -11,11 +11,12 @@
 #include "common/node/internal.h"
 #include "common/query/match/bounds_geo.h"
 
-enum { MOST_BYTES = 100 * 1024 * 1024, ENOUGH = 50 }; // documents that wait; rows of a ring that need no greater one
+// MOST_BYTES limits the buffered documents. After a ring with ENOUGH rows, the radius grows at its slowest rate.
+enum { MOST_BYTES = 100 * 1024 * 1024, ENOUGH = 50 };
 
 struct waiting {
   double distance;
-  uint64_t at; // of equally near ones the first
+  uint64_t at; // the order of arrival, which breaks ties in distance
   uint8_t *doc;
   size_t len;
 };
@@ -24,8 +25,8 @@ struct near_rows {
   struct arena *arena, *scratch;
   const struct plan *plan;
   const struct near *near;
-  double done, ring; // all up to `done` was read; the ring that is read ends here
-  size_t met;        // rows of the ring
+  double done, ring; // the distance up to which all rows have been read, and the outer radius of the current ring
+  size_t met;        // the number of rows in the current ring
   struct sphere_seen *seen;
   struct id_set rids;
   struct waiting *heap; // the nearest first

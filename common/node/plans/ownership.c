@@ -8,7 +8,7 @@
 #include "common/sharding/chunk_map.h"
 
 enum {
-  FIRST_SEEKS = 16, // of the first attempt, which is one for eight rows by default
+  FIRST_SEEKS = 16, // the seeks that the first attempt may use, which by default is one for every eight rows read
   MOST_SEEKS = 512, // about a millisecond
 };
 
@@ -20,7 +20,7 @@ bool access_owns(const struct access *x, struct arena *scratch, const bson_t *do
   return chunk_map_owned_by(x->owner_map, at, x->shard);
 }
 
-// One in which every document has a key that begins with its point.
+// Returns an index in which every document has a key that begins with its shard key value, or NULL.
 static const struct index *index_of_points(const struct collection *c, const struct shard_key *key) {
   for (size_t i = 0; i < c->n_files; i++) {
     if (!collection_file_whole(c, c->files[i]->id)) return NULL;
@@ -34,7 +34,7 @@ static const struct index *index_of_points(const struct collection *c, const str
 }
 
 static bool prove(struct collection *c, const struct access *x, int64_t seeks) {
-  // A view has documents that the files have no more; so may the files of an earlier generation.
+  // A view can show documents that have left the files, and so can the files of an earlier version of the collection.
   if (x->view || store_collection_by_uuid(c->store, c->uuid) != c) return false;
   seeks -= (int64_t)c->n_files;
   struct scan_spec spec = {.index = seeks > 0 ? index_of_points(c, chunk_map_key(x->owner_map)) : NULL};
@@ -47,7 +47,8 @@ static bool prove(struct collection *c, const struct access *x, int64_t seeks) {
     struct chunk chunk;
     chunk_map_find(x->owner_map, (struct shard_point){row.key}, &chunk);
     if (!seeks-- || strcmp(chunk.shard, x->shard) != 0) return false;
-    if (key_compare(row.key, chunk.max) < 0) scan_skip(s, chunk.max); // the last chunk has its MaxKey, too
+    // A key can equal chunk.max, because the last chunk includes MaxKey.
+    if (key_compare(row.key, chunk.max) < 0) scan_skip(s, chunk.max);
   }
   return !err.code;
 }

@@ -15,7 +15,7 @@
 bool access_owns(const struct access *x, struct arena *scratch, const bson_t *doc);
 
 struct ownership_proof { // must start zeroed
-  uint64_t applied;      // store_applied() when it was made; 0 = there is none
+  uint64_t applied;      // store_applied() at the time of the proof; 0 = there is no proof
   int64_t asked;         // rows since the last attempt
   int failures;
 };

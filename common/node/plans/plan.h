@@ -1,4 +1,4 @@
-// How a query is answered: by which index, over which ranges, in which direction.
+// A query plan, which specifies the index, the key ranges and the direction of the scan.
 //
 // A plan refers to its index by id and name, not by pointer, so that it outlives changes of the catalog.
 #ifndef SHARDLET_NODE_PLAN_H
@@ -11,25 +11,29 @@
 
 // Where documents that this shard does not own are left out, as explain shows it.
 enum ownership_filter {
-  OWNERSHIP_NONE,      // the request sees everything: no versions, read concern available, not sharded
+  // no filtering: the request has no version, its read concern is `available`, or the collection is not sharded.
+  OWNERSHIP_NONE,
   OWNERSHIP_KEY_FIXED, // the filter fixes the whole shard key: explain shows no stage, the document is checked silently
   OWNERSHIP_ON_KEY,    // by the index key, before the document is read
   OWNERSHIP_ON_DOC,
 };
 
-// What is concluded from an index's keys without the documents (plan_keys.h). Sets of fields have bit i for field i.
+// How a plan uses the index keys to avoid reading documents (plan_keys.h). In a set of fields, bit i stands for field
+// i.
 struct key_use {
-  struct match_part filter; // judged by the key before the document is read
-  bool alone;               // the keys say all that is asked: documents are read only where a value is unclear
-  bool picks;               // they say which rows a sort with a limit gives: only those documents are read (top_k.h)
-  uint32_t fields;          // the values that are needed for either
-  bool shard_points;        // the keys begin with these, which say whose the document is
-  size_t value_fields;      // rows whose keys are the same in so many fields give the same value; one will do. 0 = all
+  struct match_part filter; // the part of the filter that is tested on the key, before the document is read
+  bool alone;               // The keys cover the query. A document is read only if its key does not determine a value.
+  bool picks;        // The keys select the rows of a sort with a limit, and only those documents are read (top_k.h).
+  uint32_t fields;   // the fields whose values `alone` or `picks` needs
+  bool shard_points; // the keys begin with the shard key, so they determine the document's owner
+  // Rows that agree in this many leading fields have the same distinct value, so one of them suffices. 0 = read all
+  // rows.
+  size_t value_fields;
 };
 
 struct plan {
   bool empty; // the filter contradicts itself: nothing is read
-  bool drawn; // a scan of all documents that begins with random ones, and mostly ends there (random_sample.h)
+  bool drawn; // A collection scan that first draws random documents, and usually needs no others (random_sample.h).
   const char *index_name; // NULL: a scan of all documents
   uint32_t index_id;
   const bson_t *index_key;
@@ -37,44 +41,44 @@ struct plan {
   const char *summary;           // index_summary()
   bool unique, sparse, partial, multikey, all_points;
   bool plain;                     // its keys are values or hashes of the pattern's fields, and `arrays` is known
-  uint8_t arrays[KEY_MAX_FIELDS]; // as of now (struct key_traits)
-  bool collated;                  // the index has a collation: its keys are no bytes of the documents' strings
+  uint8_t arrays[KEY_MAX_FIELDS]; // the positions of arrays in each field when the plan was made (key_traits)
+  bool collated;                  // the index has a collation, so its keys do not contain the documents' strings
   struct index_bounds bounds;
-  struct key_range *ranges; // n_ranges 0: all of the index
+  struct key_range *ranges; // n_ranges is 0 for a scan of the whole index
   size_t n_ranges;
-  const struct sieve *sieve; // NULL: the ranges say all that the bounds say
-  const bson_t *min, *max;   // where the ranges are the query's own and not the filter's
+  const struct sieve *sieve; // tests keys against the bounds; NULL if the ranges match the bounds exactly
+  const bson_t *min, *max;   // set if the range comes from the query's min and max instead of its filter
   bool backward;
-  const struct near *near; // the query's: the index has its field; NULL = none
-  bool by_distance;        // rows come by their distance from it, not in the index's order
+  const struct near *near; // the query's $near, whose field is in the index; NULL = none
+  bool by_distance;        // rows are ordered by their distance from `near`, not by the index
   bool by_order;           // rows of several files are merged by key (or by insertion)
   bool gives_sort;         // rows come in the order that the query's sort asks for
   bool needs_sort;         // rows have to be sorted afterwards
-  bool covers_filter;      // the bounds say all that the filter says
+  bool covers_filter;      // the bounds are equivalent to the whole filter
   enum ownership_filter ownership;
   struct key_use keys;
   const struct match *series_filter; // a measurement that fails it excludes its series (series_plan.h); may be NULL
-  // Read in its place: the alternatives of an $or, each by an index, or parts of its own index. One after the other;
-  // merged if it gives the sort. n_branches 0 = there are none.
+  // The plans that are scanned instead of this one: an index scan for each alternative of an $or, or the parts of this
+  // plan's index. They are read in sequence, or merged if the plan gives the sort. n_branches is 0 if there are none.
   struct plan *branches;
   size_t n_branches;
-  struct plan *rivals; // others that may be better: the executor tries them (trial.h)
+  struct plan *rivals; // other plans that may be better, which the executor tries (trial.h)
   size_t n_rivals;
 };
 
 enum {
-  PLAN_MAX_RANGES = 200000, // of one scan; more $in values than this are answered by wider ranges and the sieve
+  PLAN_MAX_RANGES = 200000, // for one scan; a larger $in is answered by wider ranges and the sieve
   PLAN_MAX_BRANCHES = 200,
   PLAN_MAX_RIVALS = 7,
 };
 
 // Makes ranges and sieve from the bounds.
 void plan_set_ranges(struct arena *a, struct plan *p);
-// The number of the index's field with this path; the number of its fields if there is none.
+// Returns the position of the index field with this path, or the number of fields if there is none.
 size_t plan_field(const struct plan *p, const char *path);
-// Tells the log of slow commands of it.
+// Records the plan for the log of slow commands.
 void plan_note(struct request *r, const struct plan *p);
-// The scan for a plan. err QueryPlanKilled when the index is gone.
+// Builds the scan specification for a plan. Fails with QueryPlanKilled if the index has been dropped.
 bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err);
 
 #endif

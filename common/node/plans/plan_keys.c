@@ -19,7 +19,7 @@ bool plan_reads_all_elements(const struct plan *p, size_t field) {
   return !strchr(f->path, '.') && intervals_is_all(&(struct interval_set){f->intervals, f->n});
 }
 
-// Hashes, elements of arrays and collations make keys that are not the values.
+// Returns the fields whose keys are the documents' values. That excludes hashes, array elements and collation keys.
 static uint32_t fields_of_values(const struct plan *p) {
   uint32_t fields = 0;
   for (size_t i = 0; !p->collated && i < p->bounds.n_fields; i++) {
@@ -28,7 +28,7 @@ static uint32_t fields_of_values(const struct plan *p) {
   return fields;
 }
 
-// Adds the fields that `paths` has for its names. false: one is not among `known`.
+// Adds the index fields that `paths` names to the set *to. Returns false if one of them is not in `known`.
 static bool add_fields(const struct plan *p, const bson_t *paths, uint32_t known, uint32_t *to) {
   for (bson_iter_t it = doc_iter(paths); bson_iter_next(&it);) {
     size_t field = plan_field(p, bson_iter_key(&it));
@@ -39,7 +39,7 @@ static bool add_fields(const struct plan *p, const bson_t *paths, uint32_t known
 }
 
 static void use_for_filter(struct arena *a, const struct query *q, uint32_t known, struct plan *p) {
-  bool open = false; // the bounds leave something of a known field to say
+  bool open = false; // a known field has inexact bounds, so testing its key can reject rows
   for (size_t i = 0; i < p->bounds.n_fields; i++) open |= (known >> i & 1) && !p->bounds.fields[i].exact;
   if (open) p->keys.filter = match_part_of(a, q->match, &p->bounds, known);
 }
@@ -56,14 +56,15 @@ static bool reorders_sort(const struct query *q, const struct plan *p, size_t fi
   return false;
 }
 
-// How many leading fields of the key it takes to know the value of q->distinct; 0: it is not known.
+// Returns the number of leading key fields that determine the value of q->distinct, or 0 if the keys cannot be used for
+// it.
 static size_t value_fields(const struct query *q, const struct access *x, const struct plan *p) {
   size_t field = plan_field(p, q->distinct);
   if (field == p->bounds.n_fields || !p->bounds.fields[field].direction || p->collated || q->options.collation)
     return 0;
   if (!p->covers_filter || (q->sort && (!p->gives_sort || reorders_sort(q, p, field)))) return 0;
   if (!q->by_elements && p->multikey) return 0;
-  // A view gives a document for one of its keys only.
+  // A view returns each document for only one of its keys, so it would miss elements of an array.
   return !p->arrays[field] || (plan_reads_all_elements(p, field) && !(x && x->view)) ? field + 1 : 0;
 }
 
@@ -72,7 +73,7 @@ static bool sorts_by_values(const struct query *q, uint32_t known, struct plan *
 }
 
 static bool may_pick(const struct query *q, const struct plan *p) {
-  enum { MOST_PICKS = 2000 }; // they are sorted while others wait
+  enum { MOST_PICKS = 2000 }; // the picks are sorted without yielding
   return q->sort && !q->as_write && !p->gives_sort && !p->all_points && q->limit > 0 &&
          q->limit <= MOST_PICKS - q->skip;
 }
@@ -117,7 +118,8 @@ void plan_key_fields(const struct plan *p, struct key key, struct key out[KEY_MA
   }
 }
 
-// The paths of `fields` have their first `depth` bytes in common, which name `to`.
+// Appends the values of `fields` as nested documents. Their paths share the first `depth` bytes, which are the path of
+// `to`.
 static void append_values(const struct index_bounds *b, const bson_value_t *values, uint32_t fields, size_t depth,
                           bson_t *to) {
   for (size_t i = 0; i < b->n_fields; i++) {

@@ -9,16 +9,17 @@ static bool is_fixed(const struct plan *p, size_t split, size_t field) {
   return field < split || (f->n == 1 && interval_is_point(f->intervals));
 }
 
-// An array sorts by its least or greatest element, which is the first that a scan meets if it meets all.
+// Returns true if the index orders documents by this field. An array sorts by its least or greatest element, which a
+// scan reaches first only if it reads all elements.
 static bool is_ordered(const struct plan *p, size_t field) {
-  if (!p->bounds.fields[field].direction) return false; // hashes, places, words
+  if (!p->bounds.fields[field].direction) return false; // a hashed, geospatial or text field has no order
   return !p->multikey || (p->plain && (!p->arrays[field] || plan_reads_all_elements(p, field)));
 }
 
 // The sort's fields are the index's, in order and all in the same or all in the opposite direction; index fields that
 // are fixed to one value may be skipped.
 bool plan_gives_sort(const struct plan *p, size_t split, const bson_t *sort, bool *backward) {
-  int direction = 0; // of the index against the sort: 1 same, -1 opposite, 0 not known yet
+  int direction = 0; // the index's direction relative to the sort: 1 = same, -1 = opposite, 0 = not known yet
   size_t next = 0;
   for (bson_iter_t want = doc_iter(sort); bson_iter_next(&want);) {
     size_t field = plan_field(p, bson_iter_key(&want));

@@ -6,7 +6,7 @@
 #include "common/store/mvcc/view.h"
 #include "common/store/reads/relocation.h"
 
-// The row that a merged branch will give next. It waits over yields, so that all of it is a copy.
+// The next row of a merged branch. It is kept across yields, so all its data is copied.
 struct head {
   struct scan_row row;
   struct key_traits traits;
@@ -15,9 +15,9 @@ struct head {
 
 struct branch {
   const struct plan *plan;
-  struct scan *scan; // one of these two; none: it is closed, or has nothing to read
+  struct scan *scan; // Either `scan` or `view_scan` is set, unless the branch is closed or has nothing to read.
   struct view_scan *view_scan;
-  int64_t past_keys, past_seeks; // of its scans that are closed
+  int64_t past_keys, past_seeks; // the counts of the branch's closed scans
 };
 
 struct plan_rows {
@@ -28,10 +28,10 @@ struct plan_rows {
   const struct field_subset *fields;
   struct branch *branches;
   struct scan_counters *counters;
-  struct head *heads; // NULL: they are not merged
+  struct head *heads; // the next row of each branch; NULL if the branches are not merged
   size_t n;
   size_t at;    // the branch that is read
-  size_t begun; // of merged ones: the last that was read at all
+  size_t begun; // in a merge, the last branch that has been started
 };
 
 static void count(struct plan_rows *r, size_t i) {
@@ -72,7 +72,7 @@ static void free_heads(void *arg) {
   }
 }
 
-// All scans are opened in this step, so that they read the same files. None of them does anything before its turn.
+// All scans are opened in this step, so that they read the same files. A scan does no work until it is first read.
 struct plan_rows *plan_rows_open(struct arena *a, struct collection *c, struct view *v, const struct plan *p,
                                  const bson_t *sort, const struct field_subset *fields, struct error *err) {
   struct plan_rows *r = arena_alloc(a, sizeof *r);
@@ -131,7 +131,7 @@ static void keep_head(struct plan_rows *r, const struct plan_row *row) {
   plan_sort_key(row->plan, r->sort, h->row.key, &h->order);
 }
 
-// invariant: each branch up to `begun` has ended or has a head, but for the one that is read.
+// invariant: each branch up to `begun` has ended or has a head, except for the branch that is being read.
 static enum rows_step next_merged(struct plan_rows *r, struct plan_row *row, struct error *err) {
   enum rows_step got = step(r, row, err);
   if (got == ROWS_ERROR || got == ROWS_AGAIN) return got;

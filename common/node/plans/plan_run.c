@@ -112,7 +112,8 @@ static enum exec_status accept_match(struct plan_run *r, const struct exec_row *
     r->counters.filtered++;
     return EXEC_END;
   }
-  // invariant: a document has one record id on a shard, wherever its file is merged to
+  // invariant: a document keeps its record id on a shard even if its file is merged, so the id identifies it across
+  // branches.
   if (r->plan->n_branches) (void)id_set_add(&r->given, row->rid);
   r->counters.matched++;
   if (r->draws) give_lot(r, row);
@@ -161,7 +162,8 @@ static enum exec_status accept_drawn(struct plan_run *r, const struct operation 
 
 // --- one document for each value ---
 
-// Documents without the field have the key of those with null there: they give no value, and the next one is read, too.
+// Remembers the key's value, so that the scan skips other rows with the same value. A document without the field has
+// the same key as one with null, but it gives no value. In that case the next row must be read too.
 static void note_value(struct plan_run *r, struct key key, const bson_t *doc) {
   struct key fields[KEY_MAX_FIELDS];
   size_t last = r->plan->keys.value_fields - 1;
@@ -212,7 +214,7 @@ static enum verdict judge_key(const struct plan_run *r, const struct operation *
   return VERDICT_OPEN; // judge_document() repeats a long or failed evaluation on the document
 }
 
-// What stands for the document of a row that matches; NULL: it has to be read.
+// Returns a substitute for the document of a matching row, or NULL if the real document must be read.
 static const bson_t *stand_in(const struct plan_run *r, const struct plan_row *at, bool owned) {
   const struct query *q = r->x->query;
   if (r->x->writes) return NULL;
@@ -222,7 +224,7 @@ static const bson_t *stand_in(const struct plan_run *r, const struct plan_row *a
   return k->alone || r->plan->keys.picks ? plan_key_document(r->x->scratch, at->plan, &at->at, k->fields) : NULL;
 }
 
-// What decides on the key alone comes first.
+// Tests a row. The checks that need only the key come first, because they can avoid reading the document.
 static enum exec_status accept_row(struct plan_run *r, const struct operation *op, const struct plan_row *at,
                                    bool owned, struct exec_row *row, struct error *err) {
   const struct access *x = r->x->access;
@@ -259,7 +261,8 @@ static enum exec_status accept_row(struct plan_run *r, const struct operation *o
 static bool owns_all(const struct plan_run *r) {
   const struct plan *p = r->plan;
   if (p->ownership == OWNERSHIP_NONE) return true;
-  if (p->n_branches && p->gives_sort) return false; // their rows were read in earlier steps
+  // Merged rows were read in earlier steps, which a proof does not cover.
+  if (p->n_branches && p->gives_sort) return false;
   return ownership_proved(&r->x->proof, r->x->collection, r->x->access);
 }
 

@@ -62,7 +62,8 @@ static void rank(struct ranking *r, const struct candidate *c) {
   r->list[at] = *c;
 }
 
-// Of conditions on an array, such as those of $all, one bounds the scan. tries: each may be the narrowest.
+// Ranks the candidates of one index. Only one of several conditions on an array, such as those of $all, can bound the
+// scan. If `tries` is set, each condition gives a candidate, because any of them may be the narrowest.
 static void rank_index(const struct planning *g, const struct index *index, bool hinted, bool tries,
                        struct ranking *r) {
   enum { MOST_CHOICES = 4 };
@@ -120,7 +121,8 @@ static void rank_promising(const struct planning *g, size_t most, bool tries, st
 
 static void rank_indexes(const struct planning *g, bool tries, struct ranking *r) {
   enum {
-    MOST_BYTES = 12 << 20,   // of the filter, summed over the indexes whose bounds are computed while others wait
+    // The limit for the filter's size times the number of indexes, whose bounds are computed without yielding.
+    MOST_BYTES = 12 << 20,
     LARGE_BYTES = 128 << 10, // a larger filter may use up the time for planning, so the best indexes come first
   };
   const struct collection *c = g->collection;
@@ -155,7 +157,7 @@ static enum ownership_filter place_ownership(const struct planning *g, const str
   const struct access *x = g->access;
   if (!x || !x->filtered || !x->owner_map) return OWNERSHIP_NONE;
   const bson_t *fixed;
-  // Under a collation other keys than the one that is named match too.
+  // Under a collation, an equality also matches other shard key values, so it does not fix the shard key.
   if (!g->query->options.collation &&
       shard_key_of_filter(chunk_map_key(x->owner_map), g->arena, g->query->match, &fixed))
     return OWNERSHIP_KEY_FIXED;
@@ -229,7 +231,8 @@ static bool bind_text(const struct collection *c, const struct query *q, struct 
   return error_set(err, ERR_IndexNotFound, "text index required for $text query");
 }
 
-// What only the conditions beside an $or bound would be read again for each alternative.
+// Returns true if the alternative `bare` narrows the scan by itself. If only the conditions outside the $or bounded it,
+// every alternative would read the same keys again.
 static bool narrows(struct arena *a, const struct match *bare, const struct candidate *c) {
   struct index_bounds b;
   if (!c->plan.plain) return true;
@@ -239,7 +242,7 @@ static bool narrows(struct arena *a, const struct match *bare, const struct cand
   return c->plan.partial;
 }
 
-// The best index for one alternative of an $or. sorted: among those that give the sort.
+// Chooses the best index for one alternative of an $or. If `sorted` is set, the index must give the sort.
 static bool plan_branch(const struct planning *whole, struct match *alternative, const struct match *bare, bool sorted,
                         struct plan *out) {
   struct query q = *whole->query;
@@ -249,7 +252,7 @@ static bool plan_branch(const struct planning *whole, struct match *alternative,
   r.n = 0;
   q.match = alternative;
   q.distinct = NULL;
-  q.limit = 0; // of all alternatives together
+  q.limit = 0; // the limit applies to all alternatives together
   g.query = &q;
   if (!q.hint_name && !q.hint_key)
     rank_indexes(&g, false, &r);
@@ -267,13 +270,15 @@ static bool plan_branch(const struct planning *whole, struct match *alternative,
   return false;
 }
 
-// false: there is no $or, or an alternative that no index bounds. sorted: they are merged.
+// Plans an $or with an index scan for each alternative. If `sorted` is set, the scans are merged in sort order. Returns
+// false if there is no $or, or if no index bounds one of its alternatives.
 static bool plan_alternatives(const struct planning *g, bool sorted, struct plan *out) {
   enum { MOST_BYTES = 4 << 20 };
   const struct query *q = g->query;
   bool in_or, alone = true;
   size_t n;
-  // What stands beside the $or is looked at for each of them, while others wait.
+  // The conditions outside the $or are analysed again for each alternative, without yielding, so their total size is
+  // limited.
   size_t most = match_is_or(q->match) ? PLAN_MAX_BRANCHES : BSON_MIN(PLAN_MAX_BRANCHES, MOST_BYTES / q->filter->len);
   struct match **either = match_alternatives(g->arena, q->match, most, &n);
   if (!either || match_near(q->match) || match_text(q->match, &in_or)) return false;
@@ -286,7 +291,7 @@ static bool plan_alternatives(const struct planning *g, bool sorted, struct plan
   return true;
 }
 
-// A view has other documents than the files.
+// Returns true if $sample can draw random documents. The draws read the files, so they cannot serve a view.
 static bool may_draw(const struct planning *g) {
   const struct query *q = g->query;
   return q->sample && match_always_true(q->match) && !q->sort && !q->natural && !(g->access && g->access->view) &&
@@ -307,7 +312,8 @@ static void plan_everything(const struct planning *g, struct plan *out) {
   out->unique = out->by_order = true;
 }
 
-// Whether no other plan can be better by much: this one reads at most one document, or none that it does not give.
+// Returns true if no other plan can be much better, because this one reads at most one document, or only documents that
+// it returns.
 static bool is_clear(const struct query *q, const struct candidate *c) {
   const struct plan *p = &c->plan;
   return finds_one(c) || !bounds_range_count(&p->bounds) || (p->bounds.covers_filter && (!q->sort || p->gives_sort));
@@ -320,7 +326,8 @@ static bool is_hopeless(const struct query *q, const struct plan *rival, const s
          best->keys.filter.fields == 1 && !strcmp(rival->bounds.fields[0].path, best->bounds.fields[0].path);
 }
 
-// The plans that come into question, the likeliest first; at least one. There is room for 1 + PLAN_MAX_RIVALS.
+// Builds the plans worth trying, with the most promising first. Returns their number, which is at least 1. `out` must
+// have room for 1 + PLAN_MAX_RIVALS.
 static size_t make_plans(const struct planning *g, const struct ranking *r, bool tries, struct plan *out) {
   const struct query *q = g->query;
   size_t n = 0;
@@ -348,7 +355,8 @@ static bool check_query(const struct query *q, struct error *err) {
          error_set(err, ERR_BadValue, "geoNear and text expressions are not allowed with $natural");
 }
 
-// {_id: value} finds one document at most, which MongoDB does not sort: so it is not refused for its sort key either.
+// Returns true for the filter {_id: value}. It finds at most one document, which MongoDB does not sort, so an invalid
+// sort key causes no error either.
 static bool is_lookup_by_id(const struct query *q, const struct plan *p) {
   bson_iter_t it, first;
   if (!p->index_name || p->index_id || !p->unique || !p->all_points || q->skip || q->hint_name || q->hint_key)
@@ -360,7 +368,7 @@ static bool is_lookup_by_id(const struct query *q, const struct plan *p) {
 
 bool plan_choose(struct arena *a, const struct collection *c, const struct query *q, const struct access *x,
                  struct plan *out, struct error *err) {
-  enum { MOST_BYTES = 256 << 10 }; // of a filter for which several plans are made, while others wait
+  enum { MOST_BYTES = 256 << 10 }; // the largest filter that gets rival plans, which are made without yielding
   struct planning g = {a, c, q, x, special_path(q->match)};
   const struct near *near = match_near(q->match);
   bool ends = q->min || q->max, hinted = q->hint_name || q->hint_key;
@@ -371,7 +379,8 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   if (!check_query(q, err) || !bind_text(c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
   if (r.n == 1 && tries && !hinted && !g.required && series_is_mostly_read(&g, r.list)) r.n = 0;
-  if (!r.n && g.required && !(near && q->near_may_scan)) // Parse Server makes the index from "field=NAME "
+  // Parse Server reads "field=NAME " from this message to create the missing index.
+  if (!r.n && g.required && !(near && q->near_may_scan))
     return error_set(err, ERR_NoQueryExecutionPlans,
                      "error processing query: ns=%s field=%s planner returned error :: caused by :: %s", c->ns,
                      g.required,

@@ -13,7 +13,8 @@
 #include "common/query/metadata.h"
 #include "common/query/update/update.h"
 
-// {$natural: 1} or {$natural: -1}: that direction; 0 = something else. `what`: sort or hint, in messages.
+// Sets *direction to 1 or -1 for {$natural: 1} or {$natural: -1}, and to 0 if `spec` has no $natural. `what` is "sort"
+// or "hint", for the error messages.
 static bool natural_direction(const bson_t *spec, const char *what, int *direction, struct error *err) {
   bson_iter_t it;
   *direction = 0;
@@ -107,7 +108,8 @@ bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, s
 
 static bool parse_filter(struct operation *op, struct arena *a, struct query *q, struct error *err) {
   q->options.let = random_seed_add(a, q->filter, q->options.let);
-  if (op) work_yields(op, q->options.budget, NULL, NULL); // the command is its own
+  // The parser may yield, because the command outlives the query.
+  if (op) work_yields(op, q->options.budget, NULL, NULL);
   q->match = match_parse(a, q->filter, &q->options, err);
   work_rests(q->options.budget);
   return q->match != NULL;

@@ -1,5 +1,5 @@
-// What a command asks to read: filter, sort, hint, skip and limit, parsed the same way for find, count, distinct,
-// aggregate, update, delete, findAndModify and explain.
+// The query of a command: its filter, sort, hint, skip and limit. They are parsed in the same way for find, count,
+// distinct, aggregate, update, delete, findAndModify and explain.
 #ifndef SHARDLET_NODE_QUERY_H
 #define SHARDLET_NODE_QUERY_H
 
@@ -13,30 +13,30 @@ struct sample_lots; // common/query/pipeline/pipeline.h
 struct query {
   const bson_t *filter; // {} = everything
   struct match *match;
-  struct match_options options;        // with a budget that everything parsed with them spends from
+  struct match_options options;        // includes the work budget of everything that is parsed with these options
   const bson_t *sort_spec;             // as given, NULL = none
   struct sort *sort;                   // NULL = none, also for $natural
-  struct spill_options spilling;       // of a sort that no index gives
-  const struct projection *sort_keeps; // ... and what it keeps of a document; NULL = all
-  int natural;                         // 1, -1: the order of insertion is asked for by sort or hint; 0 = not
-  const char *hint_name;               // an index by its name or
-  const bson_t *hint_key;              // by its key; NULL = none
+  struct spill_options spilling;       // for a sort that no index provides
+  const struct projection *sort_keeps; // the fields that such a sort keeps of each document; NULL = all
+  int natural;                         // 1 or -1 if the sort or the hint requests natural order; otherwise 0
+  const char *hint_name;               // the name of the hinted index; NULL = none
+  const bson_t *hint_key;              // the key pattern of the hinted index; NULL = none
   int64_t skip, limit;                 // limit 0 = none
-  const bson_t *min, *max;             // find's: only keys of the hinted index from min up to max; NULL = no such end
-  // What is asked of the documents, where that is little:
-  const bson_t *needs;        // only the paths that are this one's names; {}: how many there are. NULL = everything
-  const char *distinct;       // the first one for each value of this path will do; NULL = all of them
-  bool by_elements;           // ... an array counting as its elements
-  struct sample_lots *sample; // a random choice of them will do; NULL = no
-  bool explained;             // its time is measured
+  const bson_t *min, *max;             // find's bounds on the keys of the hinted index; NULL = no such bound
+  // The next fields tell the planner if the command needs less than all matching documents in full.
+  const bson_t *needs;        // its field names are the needed paths; {} = only the count, NULL = whole documents
+  const char *distinct;       // the first document for each value of this path suffices; NULL = all are needed
+  bool by_elements;           // for `distinct`, each element of an array counts as a value
+  struct sample_lots *sample; // a random sample of the documents suffices; NULL = all are needed
+  bool explained;             // the query is being explained, so its time is measured
   bool near_may_scan;         // its $near needs no index, because the query has a sort
-  bool as_write;              // it is explained for a write, which reads each document that it sorts
+  bool as_write;              // the query is being explained for a write, which reads each document that it sorts
 };
 
 struct request; // common/service/requests/command.h
 
-// The command or statement with the default collation of the collection that it names, where it says none itself; in
-// `a` if that is another one.
+// Returns the command or statement with the collection's default collation added, unless it has its own. A changed copy
+// is allocated from `a`.
 const bson_t *query_inherit(struct arena *a, const struct request *r, const char *ns, const bson_t *spec);
 const bson_t *query_inherit_from(struct arena *a, const struct collection *c, const bson_t *spec); // c may be NULL
 
@@ -46,17 +46,17 @@ bool query_parse(struct operation *op, struct arena *a, const bson_t *command, c
                  struct query *out, struct error *err);
 // A query for a filter alone.
 bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, struct error *err);
-// A statement {q, hint, collation} of an update or delete command, whose `let` is the command's. May yield if it has
-// more than QUERY_LARGE bytes, else not.
+// Parses the {q, hint, collation} of an update or delete statement, with the `let` of its command. It may yield only if
+// the statement has more than QUERY_LARGE bytes.
 enum { QUERY_LARGE = 32 << 10 };
 bool query_parse_statement(struct operation *op, struct arena *a, const bson_t *statement, const bson_t *command,
                            struct query *out, struct error *err);
-// Whether a document can be made from its filter. err QueryFeatureNotAllowed: not from $expr.
+// Checks that an upsert can build a document from the filter. Fails with QueryFeatureNotAllowed if it has $expr.
 bool query_may_upsert(const struct query *q, struct error *err);
 // Reads only sort and hint (of a statement whose filter is parsed elsewhere).
 bool query_parse_sort(struct arena *a, const bson_t *spec, struct query *out, struct error *err);
 bool query_parse_hint(struct arena *a, const bson_t *command, struct query *out, struct error *err);
-// Reads min and max. err Location51176: of different fields.
+// Reads min and max. Fails with error 51176 if they have different fields.
 bool query_parse_ends(struct arena *a, const bson_t *command, struct query *out, struct error *err);
 
 #endif

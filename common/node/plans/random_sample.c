@@ -7,10 +7,10 @@
 
 enum {
   LEAST_DOCUMENTS = 100,
-  DOCUMENTS_A_PICK = 20, // at least: both as MongoDB
-  DOCUMENTS_A_TRY = 4,   // of a scan take as long
-  MOST_SIZE = 100000,    // their ids are remembered
-  MOST_FILES = 64,       // all are looked into at once, while others wait
+  DOCUMENTS_A_PICK = 20, // the fewest documents for each sampled one; both limits are MongoDB's
+  DOCUMENTS_A_TRY = 4,   // a scan reads this many documents in the time of one draw
+  MOST_SIZE = 100000,    // limits the sample, because its record ids are kept in memory
+  MOST_FILES = 64,       // limits the files, because all of them are examined without yielding
 };
 
 struct span {
@@ -20,7 +20,7 @@ struct span {
 
 struct draws {
   struct span spans[MOST_FILES];
-  int64_t ids; // of all spans
+  int64_t ids; // the number of record ids in all spans
   int64_t tries_left;
   double time;
 };
@@ -37,7 +37,7 @@ bool draws_are_worth(const struct collection *c, int64_t size) {
          size < documents / DOCUMENTS_A_PICK;
 }
 
-// 0: the file is empty.
+// Returns the file's first or last record id, or 0 if the file is empty.
 static int64_t end_of(struct arena *a, struct collection *c, uint32_t file, bool last) {
   struct scan *s = scan_open(a, c, &(struct scan_spec){.only_file = file, .backward = last});
   struct scan_row row;
@@ -62,7 +62,7 @@ struct draws *draws_new(struct arena *a, struct collection *c) {
   return d;
 }
 
-// Until one id is drawn next.
+// Returns the random time until the next draw of a given id, which is exponentially distributed.
 static double random_wait(void) {
   return -log1p(-ldexp((double)(random_u64() >> 11), -53));
 }

@@ -1,10 +1,10 @@
 // The rows of a small $sample, without reading the others. Nothing here yields.
 //
-// Every record id between a file's first and last one is as likely to be drawn, whether it has a document or not. The
-// draws come at random times, on average one for each id in a unit of time, and a document's lot is the time of its
-// first draw. So lots are distributed as if every document had drawn one, the least come first, and those of several
-// shards can be compared. Where too many draws find nothing, the other documents are read after all: their times are
-// later.
+// Every record id between a file's first and last one is equally likely to be drawn, whether or not it has a document.
+// The draws happen at simulated random times, on average once for each id in a unit of time. A document's lot is the
+// time of its first draw. The lots are therefore distributed as if every document had drawn one, they come in ascending
+// order, and the lots of several shards can be compared.
+// If too many draws find no document, the remaining documents are read after all, and they get later times.
 #ifndef SHARDLET_NODE_RANDOM_SAMPLE_H
 #define SHARDLET_NODE_RANDOM_SAMPLE_H
 
@@ -12,13 +12,14 @@
 
 struct draws;
 
-// Whether drawing is likely to be less work than reading all.
+// Returns true if drawing is likely to be cheaper than reading all documents.
 bool draws_are_worth(const struct collection *c, int64_t size);
 struct draws *draws_new(struct arena *a, struct collection *c);
-// Where to look next; the same place may come again. false: there were enough tries, now and from now on.
+// Returns the next location to read, which may repeat an earlier one. Returns false once the tries are used up.
 bool draws_next(struct draws *d, uint32_t *file, int64_t *rid);
 bool draws_given_up(const struct draws *d);
-// Of the document that was drawn last; once they are given up, of one that was never drawn. Uniform, before the order.
+// Returns the lot of the document that was drawn last or, after the draws are given up, of a document that was never
+// drawn. Apart from their order, the lots are uniformly distributed.
 uint64_t draws_lot(const struct draws *d);
 
 #endif

@@ -11,11 +11,12 @@ struct reading {
   const char *ns;
   struct query query; // filled by the caller before reading_open()
   struct access *access;
-  struct collection *collection; // NULL: not there, nothing is read
+  struct collection *collection; // NULL if the collection does not exist, in which case nothing is read
   struct plan plan;
-  int64_t planning_us;          // for explain, the trial included
-  struct executor *executor;    // NULL without a collection
-  struct virtual_scan *virtual; // instead of all that: a collection made when it is read; NULL = it is not one
+  int64_t planning_us;       // for explain, the trial included
+  struct executor *executor; // NULL without a collection
+  // replaces the plan and the executor for a virtual collection (catalog/virtual.h); otherwise NULL.
+  struct virtual_scan *virtual;
 };
 
 // Waits for the read concern, checks the versions, chooses a plan and opens it. Lives in `a`.
@@ -23,7 +24,7 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
 // The next document, NULL at the end. May yield.
 bool reading_next(struct operation *op, struct reading *x, const bson_t **doc, struct error *err);
 void reading_save(struct reading *x);
-bool reading_at_end(const struct reading *x); // it is known that nothing follows
+bool reading_at_end(const struct reading *x); // Returns true if it is known that no document follows.
 
 // --- find, as the find command and explain use it (crud_find.c) ---
 struct find;
@@ -37,7 +38,7 @@ void find_shape(const struct find *f, struct tree_shape *shape); // projection, 
 // --- count and distinct (count_distinct.c) ---
 bool count_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                 struct error *err);
-bool count_is_known(const struct reading *x); // from the statistics
+bool count_is_known(const struct reading *x); // Returns true if the statistics can supply the count.
 bool count_rows(struct operation *op, struct reading *x, int64_t *n, struct error *err);
 bool distinct_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                    const char **key, struct error *err);

@@ -90,7 +90,7 @@ static void add_key(struct text_ranking *t, const struct plan_row *row) {
   if (t->n == t->n_slots / 2) grow(t);
   uint32_t *slot = slot_of(t, row->at.rid);
   if (*slot) {
-    row->counters->rows--; // it counts documents
+    row->counters->rows--; // the counter counts documents, not keys
   } else {
     t->list[t->n] = (struct scored){.rid = row->at.rid, .file = row->at.file, .arrival = (uint32_t)t->n};
     *slot = (uint32_t)++t->n;

@@ -1,7 +1,7 @@
-// The first rows of a sort with a limit, chosen by what index keys say, before any document is read.
+// Selects the first rows of a sort with a limit by their index keys, before any document is read.
 //
-// Others write between the choice and the reading. If a picked row has gone or sorts elsewhere by then, one that was
-// dropped may belong in its place: the executor then sorts documents, from the beginning.
+// Writes can occur between the selection and the read. If a selected document has been deleted or sorts differently by
+// then, a discarded row may belong in its place. The executor then starts again and sorts the documents themselves.
 #ifndef SHARDLET_NODE_TOP_K_H
 #define SHARDLET_NODE_TOP_K_H
 
@@ -10,11 +10,12 @@
 struct picks;
 
 struct picks *picks_new(struct arena *a, const struct query *q);
-// Its document need have only the sort's fields. false: the picks have outgrown their memory, and are of no use.
+// Offers a row, whose document needs only the fields of the sort. Returns false if the picks have exceeded their memory
+// limit, after which they are unusable.
 bool picks_offer(struct picks *p, const struct exec_row *row);
-// After the last offer: where the next one is, in the sort's order. false: there are no more.
+// Returns the location of the next pick in sort order, or false if there are no more. Call it after the last offer.
 bool picks_next(struct picks *p, struct exec_row *row);
-// Whether the document of the last one sorts where it was picked.
+// Returns true if the document of the last pick still has the sort key for which it was picked.
 bool picks_confirm(struct picks *p, const bson_t *doc);
 
 #endif

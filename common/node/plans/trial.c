@@ -5,8 +5,9 @@
 #include "common/bson/doc.h"
 
 enum {
-  MOST_ROWS = 101,        // a first batch
-  LEAST_PATIENCE = 10000, // steps of each plan; between these, a third of the collection
+  MOST_ROWS = 101, // the size of a first batch
+  // A plan may waste as many steps as a third of the collection's documents, within these two limits.
+  LEAST_PATIENCE = 10000,
   MOST_PATIENCE = 100000,
   FETCH_STEPS = 2, // the extra cost of a fetch, if the rival is a collection scan
 };
@@ -49,10 +50,11 @@ static size_t useful_rows(const struct entrant *e) {
   return e->blocks ? 0 : e->n_kept;
 }
 
-// Of equals the first, which the rules prefer.
+// Declares a winner, or chooses the candidate that runs next. In a tie the earlier one wins, because the planner's
+// rules prefer it.
 static void next_turn(struct trial *t) {
   struct entrant *e = t->turn, *fullest = t->entrants;
-  // A limit spares a plan nothing that has to sort all rows.
+  // A limit does not help a plan that must sort all rows.
   if (e->run.done || useful_rows(e) >= (e->plan.needs_sort ? MOST_ROWS : t->wanted)) {
     t->winner = e;
     return;
@@ -96,8 +98,9 @@ bool trial_has_rows(const struct trial *t) {
 bool trial_take(struct trial *t, struct exec_row *row) {
   if (t->winner->run.held || !trial_has_rows(t)) return false;
   *row = t->winner->kept[t->taken++];
-  // invariant: a document is changed as it is now. A reader may have it as it was when it was read.
-  // The overlay changes although no entry is applied.
+  // invariant: a write changes the current version of a document, while a reader may get the version that the trial
+  // read. A write therefore reads the row again if an entry has been applied since. It always does so on an overlay,
+  // which can change without an applied entry.
   const struct run_context *x = t->x;
   bool is_shared = x->access && x->access->kind == ACCESS_OVERLAY;
   if (row->doc && (!x->writes || (!is_shared && t->applied == store_applied(x->collection->store)))) return true;

@@ -26,7 +26,7 @@ struct trial {
   struct entrant *entrants, *turn;
   size_t n;
   struct entrant *winner; // NULL while the trial runs
-  size_t wanted;          // the number of rows that wins
+  size_t wanted;          // the number of rows with which a candidate wins
   int64_t most_wasted;    // when every candidate has wasted this much, the one with the most rows wins
   size_t kept_bytes, taken;
   uint64_t applied; // store_applied() at the start of the trial

@@ -14,7 +14,7 @@ struct replay {
   struct request *r;
   struct node *node;
   const struct oplog_operation *o;
-  const char *ns; // of the collection that the command names
+  const char *ns; // the namespace of the collection that the command names
   replay_command_fn run;
   struct error *err;
 };
@@ -69,7 +69,8 @@ static bool rename_for_create(const struct replay *x, const char *from, const ch
   return x->run(x->r, "admin", command, &reply, x->err);
 }
 
-// As in MongoDB, another collection of the entry's name is renamed, and a collection with its UUID gets that name.
+// Resolves conflicts before a collection is created with a given UUID. As in MongoDB, another collection with the
+// entry's name is renamed, and an existing collection with the entry's UUID receives that name.
 static bool make_way_for_uuid(const struct replay *x, const uint8_t uuid[16]) {
   struct store *s = x->node->store;
   const struct collection *owner = store_collection_by_uuid(s, uuid), *there = store_collection(s, x->ns);
@@ -129,7 +130,7 @@ static bool meets_text_index(const struct replay *x) {
   return false;
 }
 
-// An index that conflicts with the entry's is of a later entry, which has changed or replaced it.
+// A conflicting index is accepted, because it comes from a later entry that has changed or replaced this one.
 static bool apply_indexes(const struct replay *x) {
   bson_t list;
   if (apply(x, x->o->command)) return true;

@@ -12,13 +12,13 @@
 #include "common/query/update/diff.h"
 #include "common/service/requests/oplog_operation.h"
 
-enum { MAX_CONFLICTS = 1000 }; // of one operation
+enum { MAX_CONFLICTS = 1000 }; // the limit for one operation
 
 struct replay {
   struct request *r;
   struct oplog_operations operations;
   size_t at;       // the next operation
-  int conflicts;   // of that operation
+  int conflicts;   // the conflicts of that operation so far
   int32_t applied; // the entries of the request that were begun
 };
 

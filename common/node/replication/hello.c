@@ -1,7 +1,8 @@
-// The hello command (isMaster, ismaster): who this member is, as drivers and monitors ask.
+// The hello command (also isMaster and ismaster), by which drivers and monitors learn this member's role.
 //
-// Its topologyVersion changes whenever what it says about the set does: role, primary, configuration. That is compared
-// every 100 ms, at every change of role and at every hello, so the version that is answered fits what is answered.
+// The topologyVersion changes whenever the reply's description of the set does, for example the role, the primary or
+// the configuration. The description is compared every 100 ms, at every change of role and at every hello, so the
+// version in a reply always matches the rest of the reply.
 #include "common/bson/doc_array.h"
 #include "common/net/loop/trace_notices.h"
 #include "common/node/commands.h"
@@ -40,7 +41,7 @@ static void append_old_name(const struct request *r, bson_t *reply) {
 }
 
 void node_topology_check(struct node *n) {
-  if (!n->repl) return; // it is starting
+  if (!n->repl) return; // the node is still starting
   bson_t now = BSON_INITIALIZER, *kept = n->own->hello;
   bson_t all = BSON_INITIALIZER;
   repl_hello(n->repl, &all);

@@ -1,7 +1,7 @@
 // --initiate. See initiation.h.
 //
-// Who stands first is found by asking the addresses of the list who answers there, not by comparing names: a host may
-// have several. Two lists that differ in their first member would found two sets, so members tell each other their
+// A member finds its position in the list by querying each address, and not by comparing names, because a host may have
+// several names. Lists with different first members would create two sets, so the members exchange and compare their
 // lists.
 #include "common/node/replication/initiation.h"
 
@@ -16,10 +16,10 @@
 
 enum {
   ASK_MS = 2000,
-  FIRST_PAUSE_MS = 25, // daemons that are started together are there within moments
+  FIRST_PAUSE_MS = 25, // short, because daemons that are started together are reachable within moments
   LONG_PAUSE_MS = 500,
   SAY_AGAIN_MS = 60000,
-  FORGOTTEN_MS = 10000, // a set that is being founded has told its members by then
+  FORGOTTEN_MS = 10000, // a newly initiated set has contacted its members within this time
 };
 
 static const char forgotten_text[] = "it is in a set that does not take this member in: one that is new, or whose data "
@@ -31,14 +31,14 @@ struct initiation {
   size_t n;
 };
 
-// What a round of asking found.
+// The result of querying all listed members once.
 struct round {
-  size_t self; // place in the list of this member
+  size_t self; // this member's position in the list
   bool found_self;
   const char *in_set;  // a member that is in the set already; NULL = none
   const char *silent;  // hosts that do not answer; "" = all answer
-  const char *why;     // what was said when they were asked
-  struct error reason; // why these members cannot make a set; code 0 = nothing is known against it
+  const char *why;     // the errors from those hosts
+  struct error reason; // why these members cannot form a set; code 0 = no obstacle is known
 };
 
 static void append_hosts(bson_t *to, const char *name, const struct initiation *i) {
@@ -67,7 +67,7 @@ static const bson_t *initial_config(struct arena *a, const struct initiation *i)
   return config;
 }
 
-// --- asking ---
+// --- querying the members ---
 
 static const char *hosts_text(struct arena *a, const bson_t *doc) {
   const char *text = "";
@@ -77,7 +77,7 @@ static const char *hosts_text(struct arena *a, const bson_t *doc) {
   return text;
 }
 
-// One member's answer, beside what this member says of itself.
+// Compares the reply of member `k` with this member's own description, and records the result in *found.
 static void take_answer(struct arena *a, size_t k, const char *host, const bson_t *own, const bson_t *reply,
                         struct round *found) {
   const char *set = doc_str(reply, "set", ""), *own_set = doc_str(own, "set", "");
@@ -115,20 +115,21 @@ static void ask_all(struct operation *op, const struct initiation *i, struct rou
   }
 }
 
-// --- saying ---
+// --- logging ---
 
-struct said { // the last that was logged
+struct said { // the last message that was logged
   const char *what;
   struct buf about;
   int64_t at_ms;
-  int64_t found_set_ms; // since when a member is known to be in the set; 0 = none is
+  int64_t found_set_ms; // when a member was first found to be in the set; 0 = none has been found
 };
 
 static void free_said(struct said *s) {
   buf_free(&s->about);
 }
 
-// What is still so is said again only after a minute. about: whom or what; detail: more about it, which may vary.
+// Logs a message, but repeats an unchanged one only once a minute. `about` names the members or the reason. `detail`
+// adds information, and a change in it does not count as a new message.
 static void say(struct operation *op, struct said *last, enum log_severity severity, const char *what,
                 const char *about, const char *detail) {
   int64_t now = loop_now_ms(op->loop);
@@ -145,12 +146,13 @@ static void say(struct operation *op, struct said *last, enum log_severity sever
 
 // --- the rounds ---
 
-// Asks everybody and does what can be done. Whose turn it is: only the first one's, and only when all answer.
+// Queries all members and acts on the result. Only the first member of the list initiates the set, and only when all
+// members reply.
 static void take_turn(struct operation *op, const struct initiation *i, struct said *said) {
   struct round found = {.silent = "", .why = ""};
   struct error err = {0};
   ask_all(op, i, &found);
-  if (repl_config(i->node->repl)) return; // somebody was quicker
+  if (repl_config(i->node->repl)) return; // the set was initiated during the queries
   if (found.reason.code) {
     say(op, said, LOG_ERROR, "The replica set cannot be initiated by --initiate", found.reason.message, NULL);
   } else if (found.in_set) {
@@ -192,7 +194,8 @@ static bool listed(const struct initiation *i, const char *host) {
   return k < i->n;
 }
 
-// The list of the first start may differ from what rs.add() and rs.remove() made of the set, or be a mistake.
+// Warns if the list differs from the set's members. rs.add() or rs.remove() may have changed the set since the first
+// start, or the list may be a mistake.
 static void compare(const struct initiation *i) {
   const bson_t *config = repl_config(i->node->repl);
   struct config_walk walk = {0};

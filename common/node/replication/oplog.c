@@ -37,7 +37,7 @@ struct conversion {
   bool has_starts;  // see entry_times.h
   struct change_names names;
   const char *other; // kind of the last change that is not shown as an operation; NULL = none
-  bool of_move;      // the entry has changes of a move
+  bool of_move;      // the entry has changes that belong to a migration or another move of data
   bool has_session, in_transaction, of_ordered_write;
   bool grouped;           // the entry is a part of an entry group
   struct entry_part part; // zero otherwise
@@ -84,7 +84,7 @@ static void add_delete(struct conversion *x, const struct change *change) {
   change_names_append_key(&x->names, change, "o", begin(x, "d", x->names.ns, change->uuid));
 }
 
-// Begins what a command did to the collection `ns`: {op: "c", ns: "db.$cmd", o: {command: its value, ...}}.
+// Begins the operation for a command on the collection `ns`: {op: "c", ns: "db.$cmd", o: {<command>: <value>, ...}}.
 static bson_t *begin_command(struct conversion *x, const struct change *change, const char *ns, const char *command,
                              const char *value, bson_t *o) {
   const char *dot = strchr(ns, '.');
@@ -99,7 +99,7 @@ static const char *name_in(const char *ns) {
   return dot ? dot + 1 : ns;
 }
 
-// definition NULL: the view is gone.
+// Adds a write to system.views. `definition` is NULL if the view is dropped.
 static void add_view(struct conversion *x, const char *op, const char *ns, const bson_t *definition) {
   bson_t *doc = begin(x, op, arena_printf(x->arena, "%.*ssystem.views", (int)(name_in(ns) - ns), ns), NULL), o;
   BSON_APPEND_DOCUMENT_BEGIN(doc, "o", &o);
@@ -181,7 +181,7 @@ static void add_conversion(struct conversion *x, const struct change *change, co
   bson_append_document_end(doc, &o);
 }
 
-// Of sharding, and of the building of indexes.
+// Adds a no-op that reports an event of sharding or of an index build.
 static void add_note(struct conversion *x, const struct change *change, const char *what, const char *ns,
                      const bson_t *description) {
   bson_t o2, *doc = begin(x, "n", ns, change->uuid);
@@ -241,7 +241,7 @@ static bool commits_ordered_write(const struct change *record) {
          !doc_has(&answer, "told");
 }
 
-// The record of a retryable write stands behind the change that it is of.
+// Reads a session record. The record of a retryable write follows the change that it belongs to.
 static void add_session(struct conversion *x, const struct change *change) {
   int32_t statement = change->session.stmt_id;
   x->of_ordered_write = statement < 0 && commits_ordered_write(change);
@@ -313,7 +313,7 @@ static bool add_change(void *ctx, const struct change *change) {
   struct operation_doc **added = x->end;
   const struct collection *c = store_collection_by_uuid(x->store, change->uuid);
   (void)entry_times_advance(&x->times, x->changes++);
-  if (c && !strcmp(c->ns, DONE_NS)) return true; // it tells of the change beside it
+  if (c && !strcmp(c->ns, DONE_NS)) return true; // a record for DDL retries only describes another change of the entry
   if (c && !strcmp(c->ns, PREPARED_PARTS_NS))
     x->other = "prepare";
   else if (c && !strcmp(c->db, "local")) // a replay must not change the configuration of another replica set
@@ -387,7 +387,8 @@ static bool is_of_daemons(const struct operation_doc *d) {
   return !strncmp(doc_str(d->doc, "ns", ""), "config.", 7);
 }
 
-// What the daemons note beside users' operations would hide a single one in applyOps.
+// Removes the daemons' internal operations from an entry that also has user operations. Otherwise a single user
+// operation would be wrapped in an applyOps command.
 static void leave_notes_out(struct conversion *x) {
   const struct operation_doc *users = x->first;
   while (users && is_of_daemons(users)) users = users->next;

@@ -18,7 +18,7 @@
 #include "common/repl/overlay/overlay.h"
 #include "common/service/profiling/client.h"
 
-enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
+enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // the defaults of replSetStepDown
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };
 
 static bool initiate_alone(struct request *r, bson_t *reply, struct error *err) {
@@ -46,7 +46,7 @@ static bool needs_config(struct request *r, struct error *err) {
 
 static bool status_run(struct request *r, bson_t *reply, struct error *err) {
   if (!needs_config(r, err)) return false;
-  if (repl_state(request_node(r)->repl) == MEMBER_REMOVED) // what it knows of the others is of the past
+  if (repl_state(request_node(r)->repl) == MEMBER_REMOVED) // a removed member's knowledge of the others is outdated
     return error_set(err, ERR_InvalidReplicaSetConfig,
                      "Our replica set config is invalid or we are not a member of it");
   repl_status(request_node(r)->repl, reply);
@@ -64,7 +64,7 @@ static bool get_config_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-// The launcher adds its members in one step.
+// Daemons are exempt from this check, because the launcher adds its members in one step.
 static bool check_beside_arbiter(const struct request *r, const bson_t *config, struct error *err) {
   return client_is_daemon(r) || arbiter_check_step(repl_config(request_node(r)->repl), config, err);
 }
@@ -83,7 +83,7 @@ static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// Longer than a lifetime is as good as that.
+// Reads a number of seconds. It is capped at INT32_MAX, which is as good as forever.
 static int64_t seconds_of(const bson_iter_t *it, int64_t otherwise) {
   int64_t seconds = iter_is_number(it) ? iter_i64(it) : otherwise;
   return seconds < INT32_MAX ? seconds : INT32_MAX;
@@ -127,7 +127,7 @@ static bool rbid_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool abort_catch_up_run(struct request *r, bson_t *reply, struct error *err) {
-  // A new primary has everything already when it is elected.
+  // There is no catch-up phase, because Raft elects only a member that has all committed entries.
   return needs_config(r, err) && error_set(err, ERR_IllegalOperation, "The node is not in catch-up mode.");
 }
 
@@ -136,7 +136,7 @@ static bool has_member(const struct repl *r, const char *host) {
   return config_find_member(repl_config(r), host, &m);
 }
 
-// Members follow the primary: what asks for that has it already.
+// Members always replicate from the primary, so a request for the primary succeeds without any effect.
 static bool sync_from_run(struct request *r, bson_t *reply, struct error *err) {
   const struct repl *repl = request_node(r)->repl;
   bson_iter_t it = r->first;
@@ -184,7 +184,8 @@ static bool resize_run(struct request *r, bson_t *reply, struct error *err) {
 
 // --- between the members of a set ---
 
-// Makes the log reach a time that another set gave out, when it has not yet; without one it adds an entry.
+// Ensures that the log reaches maxClusterTime, which another replica set may have issued. Without that field, it always
+// adds an entry.
 static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   bson_t data;

@@ -1,4 +1,4 @@
-// Initial sync: what a member that copies this one's data asks for (repl/members/initial_sync.h).
+// The commands that a member sends during its initial sync to copy this member's data (repl/members/initial_sync.h).
 #include "common/node/internal.h"
 
 static bool begin_run(struct request *r, bson_t *reply, struct error *err) {

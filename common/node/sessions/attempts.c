@@ -1,4 +1,4 @@
-// Attempts at one retryable write whose document a router chooses among several shards.
+// See attempts.h.
 #include "common/node/sessions/attempts.h"
 
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 
-enum { MOST = 20000 }; // statements remembered; then all are forgotten
+enum { MOST = 20000 }; // the table is emptied when it holds this many statements
 
 struct attempts {
   struct map *latest; // struct statement -> number of the last attempt that began

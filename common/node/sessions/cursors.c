@@ -61,10 +61,10 @@ static void drop_cursor(struct node *n, struct cursor *c) {
   arena_free(c->arena);
 }
 
-// The command that uses a cursor frees it with its arena, unless it gave it back by then.
+// Ties a cursor to the command that uses it. The command's arena frees the cursor unless give_back() was called first.
 struct loan {
   struct node *node;
-  struct cursor *cursor; // NULL: given back
+  struct cursor *cursor; // NULL after give_back()
 };
 
 static void end_loan(void *arg) {
@@ -118,7 +118,7 @@ static int64_t new_id(struct cursors *all) {
   return id;
 }
 
-// Puts the cursor into the table, or back to rest in it.
+// Marks the cursor as idle, and adds it to the table if it is new.
 static void give_back(struct node *n, struct cursor *c) {
   if (c->save) c->save(c->ctx);
   if (!c->id) {
@@ -172,7 +172,7 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
   return true;
 }
 
-// Answers with the batch, and keeps the cursor or frees it.
+// Appends the batch to the reply, and then keeps the cursor open or frees it.
 static bool end_batch(struct request *r, struct cursor *c, const char *batch_name, struct buf *batch, bool keep,
                       bson_t *reply, struct error *err) {
   if (keep && !cursor_memory_book(&request_node(r)->cursors->memory, &c->booked, arena_held(c->arena), err))
@@ -236,7 +236,7 @@ bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size
   return *batch_size >= 0 || field_below(err, "cursor.batchSize", 0, *batch_size);
 }
 
-// --- a cursor over documents that exist already ---
+// --- a cursor over an array of documents ---
 
 struct array_source {
   struct arena *arena;
@@ -285,7 +285,7 @@ static struct cursor *find_for_get_more(struct request *r, int64_t id, const cha
   return cursor_session_check(&own, r, r->transaction ? r->txn_number : -1, SESSION_ERRORS_OF_MEMBER, err) ? c : NULL;
 }
 
-// As fill_batch(); of a cursor that awaits data not before there is some.
+// Works like fill_batch(), but a cursor that awaits data waits until it has a document or its time is up.
 static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size, struct buf *batch, bool *more,
                         struct error *err) {
   struct repl *repl = request_node(r)->repl;
@@ -394,7 +394,8 @@ void cursors_renew(const struct request *r, bson_t *reply) {
 
 // --- ending cursors ---
 
-// One in use is left to its command, which ends at its next wait.
+// Kills a cursor. If a command is using it, that command is killed instead, and it frees the cursor when it ends at its
+// next wait.
 static void kill_cursor(struct node *n, struct cursor *c, int32_t code) {
   c->killed = true;
   if (c->user) {
@@ -444,7 +445,7 @@ struct expiry {
   struct node *node;
   int64_t now_ms;
   bool of_session;
-  const uint8_t *lsid; // that ends; NULL: all
+  const uint8_t *lsid; // the session that has ended; NULL = all sessions
 };
 
 static bool has_expired(const struct expiry *x, const struct cursor *c) {

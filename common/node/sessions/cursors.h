@@ -1,10 +1,12 @@
-// Cursors: results that are fetched in batches, by find, aggregate, listIndexes... and getMore.
+// Cursors, which return the results of commands such as find, aggregate and listIndexes in batches, with getMore.
 //
-// A cursor owns an arena with everything it needs (its parsed query, its access, its saved scan) and belongs to no
-// connection. It is in the table only while no command uses it up; while one does, `user` is that command's operation.
-// A tailable cursor is kept at its end: next() gives NULL, and when it is asked again what came since. One that awaits
-// data has its getMores sleep there until the member applies something new, and look again, for maxTimeMS at most. So a
-// source says nothing about waiting: it has to be cheap to ask, which happens once for each batch of entries applied.
+// A cursor belongs to no connection. It owns an arena with its parsed query, its access and its saved scan. It enters
+// the table only if its first batch does not exhaust it. While a command reads from it, `user` is that command's
+// operation.
+// A tailable cursor stays open at its end: next() returns NULL, and a later call returns the documents that have
+// arrived since. If the cursor awaits data, its getMore sleeps until the member applies a new entry and then calls
+// next() again, for at most maxTimeMS. A source therefore never waits by itself, but next() must be cheap, because it
+// is called once for each batch of applied entries.
 //
 // Invariant: between two commands, and while it waits, a cursor's scan is saved (`save` was called).
 #ifndef SHARDLET_NODE_CURSORS_H
@@ -16,25 +18,28 @@
 
 struct cursor {
   struct arena *arena;
-  int64_t id; // 0 until it is kept
+  int64_t id; // 0 until the cursor enters the table
   const char *ns;
-  // The next document (valid until the next call), NULL at the end. May yield.
+  // Sets *doc to the next document, which is valid until the next call, or to NULL at the end. May yield.
   bool (*next)(struct operation *op, void *ctx, const bson_t **doc, struct error *err);
-  void (*save)(void *ctx);         // NULL: nothing to save
-  bool (*at_end)(const void *ctx); // whether it is known, without looking, that nothing follows; NULL: never
+  void (*save)(void *ctx); // NULL: nothing to save
+  // Returns true if it is known, without reading further, that no document follows. May be NULL.
+  bool (*at_end)(const void *ctx);
   bool tailable, awaits;
-  bool (*tells)(void *ctx); // an empty batch says something, too: it is not waited any longer. NULL: never
-  void (*describe)(void *ctx, const bson_t *batch, bson_t *cursor); // appends to the reply's `cursor`; NULL: nothing
+  // Returns true if even an empty batch has news for the reader, so that getMore stops waiting. May be NULL.
+  bool (*tells)(void *ctx);
+  // Appends fields to the reply's `cursor` document. May be NULL.
+  void (*describe)(void *ctx, const bson_t *batch, bson_t *cursor);
   void *ctx;
-  const char *work;     // what goes before an error of the first batch, NULL: nothing
-  const bson_t *unread; // was read and did not fit into the batch
-  struct arena *held;   // its memory: as many may not fit as there are batches
-  const bson_t *claim;  // access control's (common/auth/auth.h)
+  const char *work;     // the prefix for an error message of the first batch; NULL = none
+  const bson_t *unread; // a document that was read but did not fit into the last batch
+  struct arena *held;   // holds `unread`; it is reset each time, because every batch can leave a document over
+  const bson_t *claim;  // belongs to access control (common/auth/auth.h)
   bool has_lsid;
   uint8_t lsid[16];
-  int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
-  uint64_t at_cluster_time; // of a snapshot outside of transactions; 0 = none
-  uint64_t read_time;       // of its view if it reads at the majority commit point; otherwise 0
+  int64_t txn_number;       // the transaction that the cursor belongs to and ends with; -1 = none
+  uint64_t at_cluster_time; // the time of a snapshot read outside a transaction; 0 = none
+  uint64_t read_time;       // the time of its view if it reads at the majority commit point; otherwise 0
   bool no_timeout, killed;
   bool sees_pending; // these two are from the concern_state of the commands that have read the cursor
   uint64_t pending_term;
@@ -45,30 +50,30 @@ struct cursor {
   bool listed;                 // the renewal that is being handled names it
   struct delivery first_reply; // zeroed when the owner is known to have the cursor's id
   struct cursor_time time;
-  size_t booked;          // cursor_memory.h
+  size_t booked;          // the memory that is counted for this cursor (cursor_memory.h)
   struct operation *user; // the command that reads from it now, NULL = idle
-  struct loan *loan;      // internal: how that command's arena gives it back
+  struct loan *loan;      // internal: lets that command's arena free the cursor if the command fails
   int64_t last_used_ms, created_wall_ms;
   int64_t returned;      // documents so far
-  const bson_t *command; // that opened it, for currentOp
-  const char *plans;     // ... and how it reads
+  const bson_t *command; // the command that opened the cursor, for currentOp
+  const char *plans;     // the summary of its plans, for currentOp
 };
 
 enum { CURSOR_FIRST_BATCH = 101, CURSOR_BATCH_BYTES = 16 * 1024 * 1024 };
 
-struct cursors *cursors_new(struct parameters *p); // adds its own
-void cursors_free(struct node *n);                 // all of them, at the node's end
+struct cursors *cursors_new(struct parameters *p); // Also adds the cursors' parameters to `p`.
+void cursors_free(struct node *n);                 // Frees all cursors when the node stops.
 
-// A cursor under construction in an arena of its own, which `op`'s arena frees unless cursor_reply() keeps it.
+// Creates a cursor in its own arena. The request's arena frees it unless cursor_reply() keeps it open.
 struct cursor *cursor_new(struct request *r, const char *ns);
 // Fills a batch of at most batch_size documents and appends {cursor: {firstBatch, id, ns}} to *reply. The cursor is
 // kept when there may be more and `single` is false; else it is freed.
 bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
                   struct error *err);
-// The batchSize of a command's `cursor` field (or the default); err for a command without `cursor`.
+// Reads batchSize from the command's `cursor` field, or returns the default. Fails if a `required` field is missing.
 bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size, struct error *err);
 
-// A source of documents that exist already: the elements of `docs`, an array in the cursor's arena.
+// Makes the cursor return the elements of `docs`, which is an array in the cursor's arena.
 void cursor_from_array(struct cursor *c, const bson_t *docs);
 
 bool cursor_get_more(struct request *r, bson_t *reply, struct error *err);
@@ -79,15 +84,19 @@ void cursors_renew(const struct request *r, bson_t *reply);
 void cursor_end_if_abandoned(struct node *n, const struct connection *conn, const bson_t *reply);
 struct cursor *cursor_find(const struct node *n, int64_t id);
 void cursor_adopt(void *node, int64_t id);   // Implements adopt_cursor() of foreign_reads.h.
-void cursor_end(struct node *n, int64_t id); // as killCursors
-// The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
+void cursor_end(struct node *n, int64_t id); // Ends a cursor, as killCursors does.
+// Changes the namespace of the cursor that a reply names, if it is still open. A read of a view uses this to give the
+// cursor the view's name.
 void cursor_rename(struct node *n, const bson_t *reply, const char *ns);
 // Closes the cursors whose session has ended or whose router is dead, and those without a session or a lease that
 // have been idle for cursorTimeoutMillis.
 void cursors_expire(struct node *n);
-void cursors_kill_session(struct node *n, const uint8_t lsid[16]); // endSessions, killSessions; NULL: of all sessions
-void cursors_kill_transaction(struct node *n, const uint8_t lsid[16], int64_t txn_number); // the idle ones
-void cursors_status(const struct node *n, bson_t *out);                           // metrics.cursor of serverStatus
-const int64_t *cursors_ids(const struct node *n, struct arena *a, size_t *count); // of all cursors, in `a`
+// Kills the cursors of a session for endSessions and killSessions, or those of all sessions if `lsid` is NULL.
+void cursors_kill_session(struct node *n, const uint8_t lsid[16]);
+// Kills the transaction's idle cursors.
+void cursors_kill_transaction(struct node *n, const uint8_t lsid[16], int64_t txn_number);
+void cursors_status(const struct node *n, bson_t *out); // metrics.cursor of serverStatus
+// Returns the ids of all cursors, allocated from `a`.
+const int64_t *cursors_ids(const struct node *n, struct arena *a, size_t *count);
 
 #endif

@@ -37,7 +37,8 @@ void session_note_event(const struct request *r, int32_t stmt_id) {
   struct node *n = request_node(r);
   const struct overlay_record *record = published_record(r, stmt_id);
   uint64_t time = record ? record->time : store_session_time(n->store, r->lsid, r->txn_number, stmt_id);
-  if (!time && session_answer(r, r->op->arena, stmt_id)) time = repl_last_applied(n->repl).ts; // an old record
+  // An older record has no time.
+  if (!time && session_answer(r, r->op->arena, stmt_id)) time = repl_last_applied(n->repl).ts;
   operation_note_event(r->op, time);
 }
 
@@ -62,5 +63,6 @@ void session_statement_ids(struct arena *a, const bson_t *command, struct statem
 }
 
 int32_t session_statement_id(const struct statement_ids *ids, size_t i) {
-  return i < ids->n_given ? ids->given[i] : (int32_t)((uint32_t)ids->first + (uint32_t)i); // may wrap, clients choose
+  // The addition is unsigned, because the client chooses the first id and the sum may overflow.
+  return i < ids->n_given ? ids->given[i] : (int32_t)((uint32_t)ids->first + (uint32_t)i);
 }

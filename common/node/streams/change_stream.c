@@ -21,9 +21,9 @@ struct change_stream {
   struct cursor *cursor;
   struct stream_spec spec;
   struct log_stream *log;
-  struct stream_output *output; // NULL: a router gets the events as they are
-  struct match *filter;         // of a router; may be NULL
-  bool dry;                     // the log had no more
+  struct stream_output *output; // NULL for a router, which gets the events unprocessed
+  struct match *filter;         // the filter that a router has sent; may be NULL
+  bool dry;                     // the last read reached the end of the log
   uint64_t wanted;              // a router waits until the log was read up to this time; 0 = it does not
 };
 
@@ -66,7 +66,8 @@ static void describe(void *ctx, const bson_t *batch, bson_t *cursor) {
   if (s->dry || bson_empty(batch)) BSON_APPEND_DOCUMENT(cursor, "postBatchResumeToken", place_token(a, &reached));
 }
 
-// An empty batch tells how far the log was read.
+// Returns true once the stream has read past the time that a router waits for. Even an empty batch then reports that
+// progress.
 static bool tells(void *ctx) {
   struct change_stream *s = ctx;
   if (!s->wanted || log_stream_reached(s->log).ts <= s->wanted) return false;
@@ -139,10 +140,10 @@ bool change_stream_explain(struct request *r, const char *ns, const bson_t *stag
   return BSON_APPEND_ARRAY(reply, "stages", list.bson);
 }
 
-// --- what a router asks for when another shard has an event of that time ---
+// --- _reachTime, which a router sends when another shard has an event at that time ---
 
-// {_reachTime: cursor id, time}: makes sure that an entry of this time or later is applied here, and has the cursor's
-// getMore say so. A cursor that is gone will be missed by the getMore.
+// Runs {_reachTime: <cursor id>, time}. It ensures that an entry with this time or a later one is applied here, and
+// makes the cursor's getMore report that. A missing cursor is not an error here, because the getMore reports it.
 static bool reach_time_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   uint64_t time;

@@ -23,10 +23,10 @@ struct late_commit {
 struct late_commits {
   struct node *node;
   const struct stream_spec *spec;
-  struct late_commit *list;       // by place
+  struct late_commit *list;       // sorted by their place in the stream
   uint64_t next;                  // index of the first entry that was not looked at
   uint64_t end;                   // look_at() stops before this index
-  uint64_t last_ts;               // of the last entry that was looked at
+  uint64_t last_ts;               // the time of the last entry that was examined
   uint64_t window_end, window_ts; // the end of the entries that are being settled, and the time of the last one
 };
 
@@ -53,7 +53,7 @@ struct late_commits *late_commits_new(struct arena *a, struct node *n, const str
   return l;
 }
 
-// They come nearly in order: the place is looked for from the end.
+// Inserts a late commit into the sorted list. Commits arrive nearly in order, so the search starts at the end.
 static void add(struct late_commits *l, uint64_t index, const struct stream_place *p) {
   struct late_commit *c = object_new(sizeof *c), *before = l->list ? l->list->prev : NULL;
   c->index = index;
@@ -102,7 +102,8 @@ bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t fr
   *settled = majority_read_time(l->node->repl);
   if (majority_point_needs_announcement(l->node->repl)) majority_point_announce(l->node->repl);
   *more = false;
-  if (!l->spec->shard || !store_collection(l->node->store, PREPARED_NS)) return true; // none was ever prepared here
+  // no transaction was ever prepared on this member.
+  if (!l->spec->shard || !store_collection(l->node->store, PREPARED_NS)) return true;
   *settled = decided_up_to(l, *settled);
   if (l->next < from) l->next = from;
   if (from >= l->window_end) {

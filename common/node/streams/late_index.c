@@ -53,7 +53,8 @@ static void note(struct late_index *x, uint64_t index, const bson_t *entry) {
   if (!doc_timestamp(entry, "at", &decided)) return;
   struct block *b = map_get(x->earliest, &number, sizeof number);
   if (!b) {
-    if (x->node->repl) map_each(x->earliest, drop_if_cut, x); // it is not set while the log is replayed at start
+    // node->repl is not set while the log is replayed at startup.
+    if (x->node->repl) map_each(x->earliest, drop_if_cut, x);
     b = object_new(sizeof *b);
     *b = (struct block){number, decided};
     (void)map_put(x->earliest, &number, sizeof number, b);

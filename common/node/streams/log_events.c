@@ -23,19 +23,19 @@ enum { COORDINATOR_BITS = 16, PARTICIPANT_BITS = 13, NUMBER_BITS = 24, POSITION_
 
 struct reading {
   struct log_events *x;
-  struct stream_place place; // of the next change
-  uint64_t first_index;      // of the entry's place
-  uint32_t number;           // of the next change, counting also those that cannot be events
+  struct stream_place place; // the place of the next change
+  uint64_t first_index;      // the txnOpIndex at which the entry begins
+  uint32_t number;           // the number of the next change, counting also those that cannot be events
   struct entry_times times;
   uint64_t from, until; // the times of the wanted events, inclusive
   int64_t wall_ms;
   struct change_names names;
-  // Of a transaction.
+  // The next fields are set for a transaction.
   bool in_transaction;
   uint8_t lsid[16];
   int64_t txn_number;
-  const char *decided_by; // of one over several shards: its coordinator, "" = this shard; else NULL
-  bool by_position;       // it is a router's own, whose events are in the order of the client's statements
+  const char *decided_by; // the coordinator of a cross-shard transaction ("" = this shard); otherwise NULL
+  bool by_position;       // A router's internal transaction, whose events are in the order of the client's statements.
 };
 
 static bool find_collection(struct reading *r, const struct change *c) {
@@ -99,7 +99,7 @@ static void note_lack(struct reading *r, bool before, const char *type, bson_t *
   BSON_APPEND_UTF8(event, STREAM_LACKS, message);
 }
 
-// image NULL: the collection keeps none.
+// Appends a pre-image or post-image if the stream wants it. `image` is NULL if the collection keeps none.
 static void append_image(bson_t *event, bool before, enum stream_images mode, const bson_t *image) {
   const char *field = before ? "fullDocumentBeforeChange" : "fullDocument";
   if (mode != IMAGES_AVAILABLE && mode != IMAGES_REQUIRED) return;
@@ -115,11 +115,12 @@ static void put(struct log_events *x, const bson_t *event) {
   ARENA_PUSH(x->arena, x->list, x->n, x->cap, event);
 }
 
-// Compares the event at hand with the start of the stream.
+// Compares the current event with the start of the stream.
 static int compare_with_start(const struct reading *r) {
   const struct stream_spec *s = r->x->spec;
   struct stream_place p = r->place;
-  if (s->start.fragment) p.fragment = PLACE_LAST_FRAGMENT; // an event of which the client has a part comes again
+  // If the client has only some fragments of an event, the event is returned again.
+  if (s->start.fragment) p.fragment = PLACE_LAST_FRAGMENT;
   return place_compare(&p, &s->start);
 }
 
@@ -174,7 +175,7 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   bool old = c->replaces, updates = old && change_doc_view(c->outline, &outline);
   const bson_t *kept = change_doc_view(c->before, &before) ? &before : NULL;
   const char *type = !put ? "delete" : updates ? "update" : old ? "replace" : "insert";
-  bool lacks = !kept && !c->of_move; // moves keep no images
+  bool lacks = !kept && !c->of_move; // migrations keep no images
   if (lacks && (!put || old) && s->before == IMAGES_REQUIRED)
     note_lack(r, true, type, event);
   else if (lacks && updates && s->after == IMAGES_REQUIRED)
@@ -253,7 +254,7 @@ static void add_create(struct reading *r, const struct change *c) {
   add(r, event);
 }
 
-// What whoever made the change has announced (change_announce()).
+// Adds an event that the author of the change has described with change_announce().
 static void add_announced(struct reading *r, const struct change *c, const char *what, const char *ns) {
   bson_t about;
   bool view = !c->stored_uuid;
@@ -269,7 +270,8 @@ static void add_announced(struct reading *r, const struct change *c, const char 
 
 // --- an entry ---
 
-// What only showSystemEvents tells: how indexes are built, and how a collection comes to a shard and leaves it.
+// Returns true for events that only showSystemEvents reports: the steps of an index build, and a collection's arrival
+// on a shard or departure from it.
 static bool is_of_system(const struct change *c) {
   if (c->of_move) return c->kind == CHANGE_CREATE || c->event == CHANGE_EVENT_CREATE_INDEXES;
   return c->event == CHANGE_EVENT_START_INDEX_BUILD || c->event == CHANGE_EVENT_ABORT_INDEX_BUILD ||

@@ -1,7 +1,7 @@
-// An entry of the log as the events of a change stream.
+// Converts a log entry to the events of a change stream.
 //
-// invariant: an event's place depends on its entry alone, not on who watches, so that any member and any stream can go
-// on behind it. Nothing that a move or the deletion of a range does is an event, but with showMigrationEvents.
+// invariant: an event's place depends only on its entry and not on the stream that reads it, so any stream on any
+// member can resume after it. The changes of a migration or a range deletion are events only with showMigrationEvents.
 //
 // Outside a transaction, an event has the time of its operation (common/store/entry_times.h).
 //
@@ -17,7 +17,7 @@
 #include "common/store/store.h"
 
 struct log_events {
-  struct arena *arena; // of the events
+  struct arena *arena; // holds the events
   struct store *store;
   const struct stream_spec *spec;
   const bson_t **list;

@@ -13,12 +13,12 @@ enum { MOST_BYTES = 1 << 20 };
 struct log_stream {
   struct node *node;
   struct stream_spec *spec;
-  struct arena *window; // of the events that were read and not given yet
+  struct arena *window; // holds the events that have been read but not returned yet
   struct log_events events;
   size_t at;
-  uint64_t next;    // index in the log; 0 = to be looked for
+  uint64_t next;    // the log index of the next entry; 0 = not looked up yet
   uint64_t next_ts; // that entry's events before this time have been read; 0 = none
-  uint64_t read;    // all events up to this time have been given
+  uint64_t read;    // all events up to this time have been returned
   struct late_commits *late;
   bool more; // the last fill() ended at the end of a window, before the end of the log
 };
@@ -63,9 +63,9 @@ static bool find_start(struct operation *op, struct log_stream *s, struct error 
 struct filling {
   struct operation *op;
   struct log_stream *s;
-  uint64_t settled; // what has a later time waits
+  uint64_t settled; // events after this time are held back
   size_t bytes;
-  bool ok, stopped; // before the end of the log
+  bool ok, stopped; // `stopped` means that the read ended before the end of the log
   struct error *err;
 };
 
@@ -80,7 +80,7 @@ static bool add_commit(void *ctx, uint64_t index, int64_t term, const bson_t *en
   return true;
 }
 
-// false: there is no room for more.
+// Adds the late commits that precede `before`. Returns false if there is no room for more events.
 static bool add_late(struct filling *f, const struct stream_place *before) {
   for (uint64_t index; has_room(f) && (index = late_commits_take(f->s->late, before));)
     if (!repl_read_entry(f->op, f->s->node->repl, index, add_commit, f, f->err)) f->ok = false;
@@ -125,7 +125,7 @@ static bool fill(struct operation *op, struct log_stream *s, struct error *err) 
   if (!late_commits_find(op, s->late, s->next, &f.settled, &s->more, err) ||
       !repl_read_log(op, s->node->repl, s->next, take_entry, &f, err))
     return false;
-  if (!f.stopped && s->next <= last) s->next = last + 1; // entries that are no documents
+  if (!f.stopped && s->next <= last) s->next = last + 1; // skip the remaining entries, which contain no changes
   struct stream_place end = place_before(f.settled + 1);
   if (add_late(&f, &end) && !s->events.n && f.settled > s->read) s->read = f.settled;
   return f.ok && memory_check(err); // An update description may be incomplete otherwise.

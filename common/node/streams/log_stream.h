@@ -1,7 +1,8 @@
-// A change stream over this member's log: what is applied here, committed by a majority, in the order of the log; for a
-// router with transactions at the time of their decision (late_commits.h).
+// A change stream over this member's log. It returns the applied, majority-committed entries in log order. For a
+// router, it places each transaction at the time of its decision (late_commits.h).
 //
-// It keeps nothing but its place: a stream that nobody reads costs nothing, and where nobody watches nothing is done.
+// A stream keeps only its position. It therefore costs nothing while it is not read, and a member without streams does
+// no work for them.
 #ifndef SHARDLET_NODE_LOG_STREAM_H
 #define SHARDLET_NODE_LOG_STREAM_H
 
@@ -10,12 +11,13 @@
 
 struct log_stream;
 
-// Lives in `a`; spec must live as long. Without a start it begins behind what is applied now.
+// Creates a stream that lives in `a`. `spec` must live as long. If the spec has no start, the stream begins after the
+// last applied entry.
 struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec);
-// The next event, valid until the next call; NULL: there is none now. err ChangeStreamHistoryLost: the log does not
-// reach back so far. As an event_source (streams/output.h).
+// Implements an event_source (streams/output.h). Sets *event to the next event, which is valid until the next call, or
+// to NULL if there is none yet. Fails with ChangeStreamHistoryLost if the log no longer has the stream's position.
 bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, struct error *err);
-// Everything before this place has been given.
+// Returns a place before which all events have been returned.
 struct stream_place log_stream_reached(const void *ctx);
 
 #endif

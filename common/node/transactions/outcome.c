@@ -67,8 +67,8 @@ bool transaction_outcome_from_log(struct request *r, enum transaction_message m,
                                   bool (*find_decision)(struct request *r, uint64_t *), uint64_t *time,
                                   struct error *err) {
   struct node *n = request_node(r);
-  // Rule T4: the fence stops a later commit, and the empty entry waits for an earlier one. That entry also proves that
-  // this member is still primary.
+  // Rule T4: the fence stops a later commit, and the empty entry waits for an earlier commit. That entry also proves
+  // that this member is still primary.
   transaction_fence(r);
   if (!transaction_await_log(r, err)) return false;
   if (transaction_recover_prepared(r)) return transaction_reject_as_prepared(r, err);

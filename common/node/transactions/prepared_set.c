@@ -23,7 +23,7 @@ struct prepared_set {
   struct node *node;
   struct map *by_record; // record id and _id key -> struct cached
   uint64_t refresh_count;
-  size_t count; // of the records at the last refresh
+  size_t count; // the number of records at the last refresh
   bool stale;   // records were added or removed since the last refresh
   struct event changed;
 };

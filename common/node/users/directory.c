@@ -46,7 +46,7 @@ void directory_list(struct operation *op, struct node *n, const char *ns, const 
 }
 
 void directory_roles_of(const bson_t *doc, struct names *out) {
-  (void)names_parse(out, doc, "roles", "role", "", NULL); // what is malformed gives nothing
+  (void)names_parse(out, doc, "roles", "role", "", NULL); // a malformed entry grants no role
 }
 
 struct inheritance directory_inherit(struct operation *op, struct node *n, const struct names *roles) {
@@ -54,7 +54,7 @@ struct inheritance directory_inherit(struct operation *op, struct node *n, const
   struct inheritance all = {.roles.arena = a, .privileges = privileges_new(a), .restrictions = arena_bson(a)};
   struct bson_array restrictions = {.bson = all.restrictions};
   for (size_t i = 0; i < roles->n; i++) names_add(&all.roles, roles->ids[i]);
-  for (size_t i = 0; i < all.roles.n && op_yield_if_due(op, NULL); i++) { // which grows meanwhile
+  for (size_t i = 0; i < all.roles.n && op_yield_if_due(op, NULL); i++) { // the list grows during the loop
     const char *id = all.roles.ids[i];
     const bson_t *doc = builtin_role_exists(id) ? NULL : directory_find(n, a, ROLES_NS, id);
     bson_t list;
@@ -70,7 +70,7 @@ struct inheritance directory_inherit(struct operation *op, struct node *n, const
 
 // --- changing ---
 
-// The dump tools look at it before they touch users.
+// Stores the authSchema document if it is missing, because the dump tools read it before they handle users.
 static bool note_schema(struct edit *e) {
   static const char ns[] = "admin.system.version";
   if (directory_find(e->node, e->arena, ns, "authSchema") || write_is_empty(e->write)) return true;

@@ -1,4 +1,5 @@
-// _mergeAuthzCollections: mongorestore writes a dump's users and roles into two collections, and has them taken over.
+// The _mergeAuthzCollections command. mongorestore writes a dump's users and roles into two temporary collections, and
+// this command merges them into the real ones.
 #include "common/bson/doc.h"
 #include "common/node/users/directory.h"
 #include "common/node/users/users.h"
@@ -19,7 +20,8 @@ static bool list_part(struct edit *e, const char *field, const char *ns, struct 
   return true;
 }
 
-// Those that are there stay as they are; with `drop` only the dump's are left.
+// Copies the dump's entries. Existing entries are kept unchanged, unless `drop` is set, in which case only the dump's
+// entries remain.
 static bool take_over(struct edit *e, const struct part *p) {
   bool drop = doc_bool(e->r->body, "drop", false);
   struct names surplus = {.arena = e->arena};

@@ -1,4 +1,5 @@
-// The commands that make, change and drop roles. A role outside of admin stays within its database.
+// The commands that create, change and drop roles. A role of a database other than `admin` can refer only to that
+// database.
 #include <string.h>
 
 #include "common/auth/builtin_roles.h"
@@ -18,7 +19,7 @@ static const bson_t *existing_role(struct edit *e) {
   return role;
 }
 
-// what: a role's id or a resource.
+// Checks that the role may refer to `what`, which is a role's id or a resource.
 static bool stays_within(struct edit *e, const char *what) {
   return !strcmp(e->r->db, "admin") || id_is_of(what, e->r->db) ||
          error_set(e->err, ERR_InvalidRoleModification,
@@ -26,7 +27,7 @@ static bool stays_within(struct edit *e, const char *what) {
                    e->r->db);
 }
 
-// holder: as for edit_take_roles(), here and below.
+// In this function and the following ones, `holder` has the same meaning as in edit_take_roles().
 static bool take_roles(struct edit *e, const bson_t *holder) {
   struct names named;
   bool taken = edit_take_roles(e, holder, &named);
@@ -105,7 +106,7 @@ bool change_privileges_run(struct request *r, bson_t *reply, struct error *err) 
 
 // --- dropping ---
 
-// Those that stay, and have one of the dropped roles.
+// Returns the users or roles that have one of the dropped roles and are not being dropped themselves.
 static struct names find_holders(struct edit *e, const char *ns, const struct names *dropped) {
   struct names all = {.arena = e->arena}, holders = all;
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -121,7 +122,7 @@ static struct names find_holders(struct edit *e, const char *ns, const struct na
   return holders;
 }
 
-// Else a later role of the same name would be theirs.
+// Revokes the dropped roles from their holders, which would otherwise get a later role with the same name.
 static bool take_from(struct edit *e, const char *ns, const struct names *holders, const struct names *dropped) {
   for (size_t i = 0; i < holders->n; i++) {
     const bson_t *holder = directory_find(e->node, e->arena, ns, holders->ids[i]);

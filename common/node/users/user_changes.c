@@ -57,7 +57,7 @@ static bool take_password(struct request *r, bson_t *fields, struct error *err) 
   return BSON_APPEND_DOCUMENT(fields, "credentials", credentials);
 }
 
-// Without the password, mechanisms can only become fewer.
+// Applies `mechanisms` if the command has no password. It can then only remove mechanisms.
 static bool keep_mechanisms(struct edit *e, const bson_t *user) {
   bson_t *kept = arena_bson(e->arena), had;
   bson_iter_t it;

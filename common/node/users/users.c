@@ -1,4 +1,4 @@
-// usersInfo and rolesInfo, and the same for access control. See users.h.
+// The usersInfo and rolesInfo commands, and the same lookups for access control. See users.h.
 #include "common/node/users/users.h"
 
 #include <string.h>
@@ -30,7 +30,7 @@ static void list_of(const bson_t *doc, const char *field, bson_t *view) {
   if (!doc_doc(doc, field, view)) bson_init(view);
 }
 
-// NULL: there is none.
+// Returns NULL if the user does not exist.
 static const bson_t *describe_user(struct operation *op, struct node *n, struct arena *a, const char *id,
                                    struct shown shown) {
   const bson_t *stored = directory_find(n, a, USERS_NS, id), *root = initial_root_pending(n);
@@ -90,8 +90,9 @@ static const bson_t *describe_role(struct operation *op, struct node *n, struct 
 typedef const bson_t *describer(struct operation *op, struct node *n, struct arena *a, const char *id,
                                 struct shown shown);
 
-// Others run while many roles are read. Parts from before and after a change could add up to privileges that nobody
-// ever had: so it is done again until nothing was applied meanwhile, or the result stays the same.
+// Describes a user or role consistently. Reading many roles yields, and parts from before and after a change could add
+// up to privileges that were never granted together. The read is therefore repeated until no entry was applied during
+// it, or until it gives the same result twice.
 static bool describe_steadily(struct operation *op, struct node *n, struct arena *a, describer *describe,
                               const char *id, struct shown shown, const bson_t **out, struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();

@@ -1,11 +1,11 @@
-// A member's users and roles: the commands about them, and what its access control asks of it.
+// The commands for a member's users and roles, and the lookups that its access control needs.
 #ifndef SHARDLET_NODE_USERS_H
 #define SHARDLET_NODE_USERS_H
 
 #include "common/auth/auth.h"
 #include "common/node/node.h"
 
-struct auth *node_auth_new(struct node *n); // before its parameters are read
+struct auth *node_auth_new(struct node *n); // Call it before the node's parameters are read.
 
 extern const struct command node_user_commands[];
 
