@@ -1,4 +1,4 @@
-// "host:port" texts and their addresses.
+// See address.h.
 #include "common/net/address.h"
 
 #include <netdb.h>
@@ -51,7 +51,7 @@ struct lookup {
   struct addrinfo *found;
   int status;
   bool done;
-  size_t refs; // those who wait, and the resolver
+  size_t refs; // one for each waiter, and one for the resolver's thread
   struct lookup *next;
 };
 
@@ -94,7 +94,8 @@ void lookups_abandon(struct loop *loop) {
   (void)pthread_mutex_unlock(&handover);
 }
 
-// The one under way, or a new one; NULL with *rc when it cannot begin. To be given back.
+// Joins the running lookup of the name, or starts one. The caller must release its reference. Returns NULL and sets *rc
+// if the thread cannot be started.
 static struct lookup *lookup_join(struct loop *loop, const char *name, int *rc) {
   struct lookup *l = loop->lookups;
   while (l && strcmp(l->name, name) != 0) l = l->next;

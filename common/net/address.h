@@ -1,4 +1,4 @@
-// "host:port" texts and their addresses.
+// Parses and resolves "host:port" strings.
 #ifndef SHARDLET_NET_ADDRESS_H
 #define SHARDLET_NET_ADDRESS_H
 
@@ -11,13 +11,13 @@ struct addresses {
   size_t n;
 };
 
-// Splits "host", "host:port" or "[v6]:port"; BadValue when it is none of them. *name is allocated from a.
+// Splits "host", "host:port" or "[v6]:port". Fails with BadValue for any other form. *name is allocated from `a`.
 bool address_split(struct arena *a, const char *host, const char **name, int *port, struct error *err);
 
-// The addresses of a host. Waits for the resolver only for names. until_ms: as loop_now_ms(). err: HostNotFound,
-// NetworkTimeout.
-// Sets err->unresolved if the lookup fails. The code does not show that after a timeout, which a name server can cause
-// for the name of a stopped container.
+// Resolves a host to its addresses. It waits for the resolver only if the host is a name. `until_ms` is in
+// loop_now_ms() time. Fails with HostNotFound or NetworkTimeout.
+// A failed lookup also sets err->unresolved, because the code NetworkTimeout does not identify a lookup. A name server
+// can cause such a timeout for the name of a stopped container.
 bool address_resolve(struct operation *op, const char *host, int64_t until_ms, struct addresses *out,
                      struct error *err);
 // Returns true if a lookup that began before `time_ms` (as loop_now_ms()) is still running. Later calls for the same name

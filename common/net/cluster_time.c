@@ -7,7 +7,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 
-enum { MAX_DRIFT_SECONDS = 365 * 24 * 3600 }; // as MongoDB: a time further ahead is not believed
+enum { MAX_DRIFT_SECONDS = 365 * 24 * 3600 }; // as in MongoDB, a time further ahead is not accepted
 
 static uint64_t wall_seconds(void) {
   return (uint64_t)(clock_wall_ms() / 1000);
@@ -23,9 +23,9 @@ void cluster_clock_read(struct cluster_clock *c, const bson_t *doc) {
   if (doc_doc(doc, "$clusterTime", &gossip) && doc_timestamp(&gossip, "clusterTime", &ts)) cluster_clock_advance(c, ts);
 }
 
-// {clusterTime: Timestamp, signature: {hash: BinData, keyId: Long}} as it stands in a message. Clients want a
-// signature's shape; without keys it is all zero, as a MongoDB cluster without authentication sends it. Every message
-// has one, so it is not put together field by field.
+// The bytes of {clusterTime: Timestamp, signature: {hash: BinData, keyId: Long}}. Clients require a signature, but
+// there are no keys, so it is all zero, as in a MongoDB cluster without authentication. Every message has this
+// document, so it is a packed struct instead of being built field by field.
 struct gossip {
   uint32_t len;
   uint8_t time_type;

@@ -1,7 +1,7 @@
 // Stacks and the switch between them.
 //
 // makecontext() lays out a new stack; every later switch is _setjmp/_longjmp, because swapcontext() costs two system
-// calls for a signal mask that never changes (measured: 44 ns against 2.4 us for there and back).
+// calls for a signal mask that never changes (measured: 44 ns against 2.4 us for a round trip).
 //
 // The hardened longjmp of _FORTIFY_SOURCE refuses to jump between stacks.
 #undef _FORTIFY_SOURCE
@@ -25,7 +25,7 @@
 #if defined(__SANITIZE_ADDRESS__) || __has_feature(address_sanitizer)
 #include <sanitizer/asan_interface.h>
 #include <sanitizer/common_interface_defs.h>
-enum { STACK_BYTES = 4 * FIBER_STACK_BYTES }; // red zones make frames that much larger
+enum { STACK_BYTES = 4 * FIBER_STACK_BYTES }; // the sanitizer's red zones enlarge the frames
 
 static void announce_stack(struct context *c) {}
 
@@ -99,7 +99,7 @@ static void begin(unsigned high, unsigned low) {
   s->routine(s->arg);
 }
 
-// This frame is left for good by a jump, so it must not have the sanitizer's red zones.
+// A jump leaves this frame and never returns to it, so it must not have the sanitizer's red zones.
 __attribute__((no_sanitize("address"))) static void enter_first(struct stack *s) {
   ucontext_t start;
   (void)getcontext(&start);

@@ -1,4 +1,4 @@
-// The scheduler: fibers that are ready run between two looks at the network, never inside a callback of libuv.
+// The scheduler. It runs the ready fibers between two polls of the network, and never inside a callback of libuv.
 #include "common/net/loop/loop.h"
 
 #include <stdlib.h>
@@ -15,10 +15,11 @@
 #include "common/net/server/cut.h"
 
 enum {
-  IDLE_STACKS = 16, // kept for ever; more are kept while they are in use now and then
+  IDLE_STACKS = 16, // this many idle stacks are always kept, and further ones only while they are needed regularly
   TRIM_MS = 1000,
-  RUNS_PER_TURN = 2000,  // fibers that wake each other must not keep the network waiting
-  WRITERS_WAIT_US = 250, // for short work; then no more of it begins before they have written
+  RUNS_PER_TURN = 2000, // fibers that wake each other must not keep the network waiting
+  // How long writers wait for short work before the scheduler runs them first (fiber_join_writers()).
+  WRITERS_WAIT_US = 250,
 };
 
 static void list_add(struct fiber_list *list, struct fiber *f) {
@@ -60,7 +61,7 @@ static bool task_run_first(struct task_list *list) {
 
 static void fiber_routine(void *arg) {
   struct fiber *f = arg;
-  for (;;) { // a new fn each time the fiber is taken from the idle ones
+  for (;;) { // an idle fiber is reused with a new fn
     f->fn(f->arg);
     f->fn = NULL;
     stack_leave(&f->stack);
@@ -94,7 +95,7 @@ static void fiber_destroy(struct fiber *f) {
   free(f);
 }
 
-// Gives back the stacks that nobody needed since the last time.
+// Frees the idle stacks that were not needed since the last call.
 static void trim_idle(uv_timer_t *timer) {
   struct loop *l = timer->data;
   size_t keep = l->n_idle - l->least_idle;
@@ -109,7 +110,7 @@ static void trim_idle(uv_timer_t *timer) {
 
 static void fiber_end(struct loop *l, struct fiber *f) {
   l->n_fibers--;
-  f->next = l->idle.first; // the last used is the warmest
+  f->next = l->idle.first; // reuse the most recent stack first, because it is the most likely to be cached
   l->idle.first = f;
   if (!l->idle.last) l->idle.last = f;
   l->n_idle++;
@@ -223,8 +224,8 @@ static void run_posted(uv_async_t *async) {
   }
 }
 
-// Before every poll: it must not wait when a timer that was due, or anything else that libuv runs earlier in its turn,
-// has just made something ready. (uv_stop() does not end this turn, it only makes the poll return at once.)
+// Runs before every poll. The poll must not block if a timer, or another callback earlier in libuv's iteration, has
+// just made work ready. uv_stop() does not end the iteration, but only makes the poll return at once.
 static void before_poll(uv_prepare_t *prepare) {
   struct loop *l = prepare->data;
   if (l->ready.first || l->deferred.first || (l->stopping && !l->n_fibers)) uv_stop(&l->uv);
@@ -264,7 +265,8 @@ static void run_probes(struct loop *l, struct fiber_list *list) {
   for (struct fiber *f; (f = list_take(&probes));) fiber_run(l, f);
 }
 
-// Goes on with who breathes. false: it still does.
+// If a fiber is in fiber_breathe(), runs the probes and then resumes that fiber. Returns false if it has called
+// fiber_breathe() again.
 static bool run_alone(struct loop *l) {
   struct fiber *f = l->alone;
   if (f) {
@@ -283,7 +285,7 @@ static struct fiber *take_next(struct loop *l) {
   return list_take(write ? &l->writers : &l->ready);
 }
 
-// Runs what is ready, then what was deferred, until there is nothing of either (or long enough).
+// Runs the ready fibers and then the deferred tasks, until none is left or RUNS_PER_TURN is reached.
 static void run_ready(struct loop *l) {
   for (int i = 0; i < RUNS_PER_TURN && run_alone(l); i++) {
     struct fiber *f = take_next(l);
@@ -317,8 +319,8 @@ void loop_stop(struct loop *l) {
   l->stopping = true;
 }
 
-// Ends the loop's own handles, and what others closed a moment ago. Requests in the thread pool end by themselves; a
-// handle that its owner forgot stays behind.
+// Closes the loop's own handles, and completes the closes that others have begun. It waits for the requests in the
+// thread pool, which end by themselves. A handle that its owner has not closed is leaked.
 static void drain(struct loop *l) {
   uv_close((uv_handle_t *)&l->posted_async, NULL);
   uv_close((uv_handle_t *)&l->trim_timer, NULL);

@@ -1,4 +1,4 @@
-// What the files of common/net know of a loop besides loop.h.
+// The internals of a loop, which the files of common/net share.
 #ifndef SHARDLET_NET_LOOP_INTERNAL_H
 #define SHARDLET_NET_LOOP_INTERNAL_H
 
@@ -26,7 +26,7 @@ struct fiber_list {
   struct fiber *first, *last;
 };
 
-// A function to run, in a list of such.
+// An element of a list of functions to run.
 struct task {
   void (*fn)(void *arg);
   void *arg;
@@ -41,20 +41,20 @@ struct loop {
   uv_loop_t uv;
   struct context context; // the scheduler's own, while a fiber runs
   struct fiber *current;
-  struct fiber *alone;       // breathes: only probes run before it does
+  struct fiber *alone;       // the fiber that is in fiber_breathe(); only probes run before it resumes
   struct fiber_list ready;   // run in this turn
   struct fiber_list writers; // run when no short work is ready: fiber_join_writers()
-  struct fiber_list yielded; // run after the next look at the network
+  struct fiber_list yielded; // run after the next poll of the network
   struct fiber_list idle;    // ended fibers, kept with their stacks for the next ones
   int64_t writers_due_us;
   uint64_t steps; // grows before a fiber is resumed, except after a breath and for probes during one
   size_t n_fibers, n_idle;
-  size_t least_idle; // since the last trim: so many were not needed
+  size_t least_idle; // the fewest idle fibers since the last trim, which is the number that were not needed
   bool stopping;
 
   const struct security *security; // security/security.h
 
-  bool cut; // off the network: see cut.h
+  bool cut; // the daemon is cut off the network; see cut.h
   uv_signal_t cut_signals[2];
   int cut_balance;         // the number of cut signals minus the number of join signals
   struct map *cut_exempt;  // the handles of the control connections
@@ -63,9 +63,9 @@ struct loop {
   struct monitored_host *monitored; // remote/unreached.h
 
   struct task_list deferred;
-  uv_mutex_t posted_lock; // posted is the one thing here that other threads touch
+  uv_mutex_t posted_lock; // protects `posted`, the only field that other threads access
   struct task_list posted;
-  bool posted_waits; // until nobody is alone
+  bool posted_waits; // the posted tasks are delayed until no fiber is in fiber_breathe()
   uv_async_t posted_async;
   uv_timer_t trim_timer;
   uv_prepare_t before_poll;
@@ -74,35 +74,37 @@ struct loop {
   struct wait **timed;
   size_t n_timed, cap_timed;
   uv_timer_t wait_timer;
-  int64_t wait_timer_at; // when it will ring; INT64_MAX = not set
+  int64_t wait_timer_at; // when wait_timer fires; INT64_MAX = not set
 
   struct operation *operations; // a ring; NULL when there is none
-  struct lookup *lookups;       // of host names, under way: address.c
-  struct workers *workers;      // of scripts: scripts/workers.c; NULL = it has none
+  struct lookup *lookups;       // the running lookups of host names (address.c)
+  struct workers *workers;      // the processes that run scripts (scripts/workers.c); NULL = none
   uint64_t last_operation_id;
 
   struct {                // trace_notices.c
     struct trace *first;  // the running requests, in the order in which their next notices are due
     int64_t tick_us;      // when the ticker last ran; 0 if there is no ticker
-    int64_t ask_until_us; // a request that begins before this time may have lain in its socket
+    int64_t ask_until_us; // a request that begins before this time may have been waiting in its socket
     bool used;            // a request has begun since the last tick
   } traces;
 
   struct task_list at_free;
 };
 
-// The running fiber goes behind everything that is ready, and behind a look at the network.
+// Suspends the running fiber until all ready fibers have run and the network has been polled.
 void fiber_yield(struct loop *l);
 
-// Before a write to a socket: the running fiber lets the short work go first that is ready. The writes of many requests
-// then follow each other: their reader is woken once, and the kernel's code and ours do not take turns in the caches.
-// It waits neither for the network nor for who has yielded, and not at all when it is alone.
+// Lets the ready fibers that have short work run first. Call it before a write to a socket. The writes of many requests
+// then follow each other, so their reader is woken only once, and the kernel's code and ours do not keep evicting each
+// other from the caches. It waits neither for the network nor for fibers that have yielded, and it returns at once if
+// no short work is ready and no other writer is waiting.
 void fiber_join_writers(struct loop *l);
 
 // Leaves the pending lookups of host names to their threads (address.c).
 void lookups_abandon(struct loop *l);
 
-// Runs fn(arg) in loop_free(), newest first, when all handles have ended: for memory that is used until then.
+// Runs fn(arg) in loop_free() after all handles are closed, with the newest call first. Use it to free memory that the
+// handles need until then.
 void loop_at_free(struct loop *l, void (*fn)(void *arg), void *arg);
 
 #endif

@@ -1,4 +1,4 @@
-// Operations: their life, their deadlines, how they are killed.
+// The lifetime of operations, their deadlines, and how they are killed.
 #include "common/net/loop/operation.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@ struct start {
   void *arg;
 };
 
-// In a block of its own, because a job may reset its arena.
+// An operation has its own allocation outside its arena, because a job may reset that arena.
 struct operation_block {
   struct operation op;
   struct start start;
@@ -198,7 +198,7 @@ void operation_kill(struct operation *op, int32_t code) {
   if (!op->killed) __atomic_store_n(&op->killed, code, __ATOMIC_RELAXED); // work_off_loop() reads it in the pool
   if (op->waiting) wait_end(op->waiting, WAIT_KILLED);
   if (!op->branches) return;
-  // Branches are rarely deep: a branch's own branches are found when it is killed in turn.
+  // The recursive call finds the branches of a branch. Branches are rarely nested deeply.
   for (struct operation *o = op->next; o != op; o = o->next) {
     if (o->parent == op) operation_kill(o, code);
   }

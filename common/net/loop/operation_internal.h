@@ -1,15 +1,18 @@
-// How common/net makes operations by hand, and waits that nothing cuts short. Internal to net and service.
+// Creates operations without starting a fiber, and provides waits that cannot be interrupted. Internal to net and
+// service.
 #ifndef SHARDLET_NET_OPERATION_INTERNAL_H
 #define SHARDLET_NET_OPERATION_INTERNAL_H
 
 #include "common/net/loop/operation.h"
 
-// In the loop's ring from new to end; its memory is the arena's. The fiber is the caller's to set.
+// Creates an operation, which is in the loop's list until operation_end(). It uses `a` as its arena. The caller must
+// set its fiber.
 struct operation *operation_new(struct loop *l, struct arena *a, const char *what);
 void operation_end(struct operation *op);
-void operation_has_thread(struct operation *op); // it got the thread just now: its slice begins
+void operation_has_thread(struct operation *op); // Starts a new time slice. Call it when the operation's fiber resumes.
 
-// For those who list operations: when it began, and the command that it runs now, NULL = none.
+// These functions return when an operation began, and the command that it is running (NULL = none). Code that lists
+// operations uses them.
 struct request;
 int64_t operation_started_us(const struct operation *op);
 struct request *operation_request(const struct operation *op);
@@ -32,11 +35,11 @@ bool operation_serves_client(const struct operation *op);
 void operation_note_random_input(struct operation *op);
 bool operation_has_random_input(const struct operation *op);
 
-// event_wait() that neither a kill nor a deadline ends: for ends that must not be left half done.
+// Works like event_wait(), but ignores kills and deadlines. Use it for cleanup that must not be left half done.
 void event_await(struct operation *op, struct event *e);
 
-// op_parallel(), but a single branch, too, has a fiber of its own: for work that nests in itself, of which one stack
-// holds only so much.
+// Works like op_parallel(), but gives even a single branch its own fiber. Use it for recursive work that could overflow
+// one stack.
 void op_apart(struct operation *op, size_t n, void (*fn)(struct operation *op, size_t i, void *ctx), void *ctx);
 
 // Returns the static message of an operation that ends with `code`. Any thread may call it.

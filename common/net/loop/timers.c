@@ -17,7 +17,7 @@ static const struct heap_type earliest_first = {
 
 static void ring(uv_timer_t *timer);
 
-// The timer is only ever set to something earlier. When its wait has gone it rings once for nothing.
+// Moves the timer only to an earlier time. If the earliest wait has already ended, the timer fires once without effect.
 static void set_timer(struct loop *l) {
   if (!l->n_timed || l->timed[0]->at_ms >= l->wait_timer_at) return;
   l->wait_timer_at = l->timed[0]->at_ms;

@@ -113,7 +113,7 @@ static void add_reported_steps(const struct traced_call *call, const struct trac
   bson_t list;
   bson_iter_t it;
   if (!call->notice || !doc_doc(call->notice, "steps", &list) || !bson_iter_init(&it, &list)) return;
-  // The notice has spent some time on its way, so the member's times are a little late.
+  // The notice has spent some time in transit, so the member's times are a little late.
   int64_t member_us = BSON_MAX(doc_i64(call->notice, "us", 0), 0);
   int64_t zero_us = call->notice_us - BSON_MIN(member_us, call->notice_us - step->start_us);
   while (bson_iter_next(&it)) {

@@ -18,7 +18,7 @@ enum {
   NOTICE_BYTES = 4096,
 };
 
-// --- a process that stood still ---
+// --- pauses of this process ---
 
 static void add_period(struct trace *t, enum wait_kind kind, int64_t from_us, int64_t to_us) {
   struct trace_step step = {"", "", "", .start_us = from_us, .us = to_us - from_us, .count = 1, .kind = (uint8_t)kind};
@@ -31,7 +31,8 @@ static void end_gap(struct traced_call *call, int64_t end_us) {
   call->gap_us = end_us - call->heard_us;
 }
 
-// Returns the time. After a pause, any function can run before the ticker does, so each one must get its time here.
+// Records a `stoodStill` step in all traces if the ticker is overdue, and returns the time. After a pause of the
+// process, any function can run before the ticker does, so each one must get its time here.
 static int64_t check_ticker(struct loop *l) {
   int64_t now_us = clock_mono_us(), due_us = l->traces.tick_us + (int64_t)TICK_MS * 1000;
   if (!l->traces.tick_us || now_us - l->traces.tick_us <= STANDSTILL_US) return now_us;
@@ -90,7 +91,7 @@ static void run_ticker(struct operation *op, void *arg) {
   l->traces.tick_us = 0;
 }
 
-// Returns the time.
+// Makes `t` the operation's trace, starts the ticker if necessary, and returns the time.
 static int64_t attach(struct trace *t, struct operation *op, struct arena *a) {
   struct loop *l = op->loop;
   int64_t now_us = check_ticker(l);

@@ -56,7 +56,7 @@ void traced_call_hear(struct traced_call *call, const bson_t *notice);
 // Notes the result. `code` is the reply's first error, or the reason why there is no reply, or 0.
 void traced_call_end(struct traced_call *call, int32_t code, bool has_reply);
 void traced_call_free(struct traced_call *call);
-// Returns true if the request has surely written nothing so far, and has no command on its way that could write.
+// Returns true if the request has surely written nothing so far, and has no command in flight that could write.
 bool trace_is_unwritten(const struct trace *t);
 
 #endif

@@ -47,7 +47,7 @@ static bool may_wait(struct operation *op, struct error *err) {
 
 bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
   if (!may_wait(op, err)) return false;
-  uv_update_time(&op->loop->uv); // not from the beginning of this turn, which may be long ago
+  uv_update_time(&op->loop->uv); // the cached time is from the start of this iteration, which may be long ago
   int64_t now = loop_now_ms(op->loop);
   (void)wait_for(op, NULL, ms < INT64_MAX - now ? now + ms : INT64_MAX);
   return may_wait(op, err);
@@ -122,7 +122,7 @@ bool mutex_lock(struct operation *op, struct mutex *m, struct error *err) {
     m->held = true;
     return true;
   }
-  return event_wait(op, &m->freed, err); // whoever unlocks hands the lock over: it stays held
+  return event_wait(op, &m->freed, err); // mutex_unlock() hands the lock to this waiter, so it stays held
 }
 
 void mutex_unlock(struct mutex *m) {
@@ -233,7 +233,7 @@ void op_apart(struct operation *op, size_t n, void (*fn)(struct operation *op, s
   struct branch *branches = arena_alloc(op->arena, n * sizeof *branches);
   for (size_t i = 0; i < n; i++) start_branch(&all, &branches[i], i);
   op->branches += n;
-  while (all.left) fiber_park(op->loop); // not ended by a kill: that reaches the branches, and they end
+  while (all.left) fiber_park(op->loop); // A kill does not end this wait. It is passed to the branches, which then end.
   op->branches -= n;
   operation_has_thread(op);
 }

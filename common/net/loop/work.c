@@ -1,4 +1,4 @@
-// The looks of operations' budgets. See work.h.
+// The checks that an operation's budget makes after each round. See work.h.
 #include "common/net/loop/work.h"
 
 #include "common/base/clock.h"
@@ -20,8 +20,8 @@ static bool look_and_pause(struct budget *b, struct error *err) {
   return error_set(err, ERR_InternalError, "an evaluation that was to be done again was not");
 }
 
-// This runs in the thread pool while the loop's thread may kill the operation. No timer ticks in the pool, so the debt
-// makes every spending look up.
+// This runs in the thread pool while the loop's thread may kill the operation. No timer ticks in the pool, so the
+// function adds a debt that makes every budget_spend() call it again.
 static bool look_from_pool(struct budget *b, struct error *err) {
   const struct operation *op = b->ctx;
   int32_t code = __atomic_load_n(&op->killed, __ATOMIC_RELAXED);
@@ -31,11 +31,12 @@ static bool look_from_pool(struct budget *b, struct error *err) {
   return memory_check(err);
 }
 
-// Most calls are answered sooner than a scan is put to rest and taken up again: so long the thread waits.
+// Runs a script. Most calls finish in less time than it takes to save and resume a scan, so the thread first blocks for
+// up to PATIENCE_US before it yields.
 static const bson_t *run_script(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
                                 struct error *err) {
   enum { PATIENCE_US = 500 };
-  if (!budget_spend(b, BUDGET_ROUND, err)) return NULL; // before, so that no pause throws an answer away
+  if (!budget_spend(b, BUDGET_ROUND, err)) return NULL; // spend first, so that a pause never discards a result
   const bson_t *answer = b->paused ? NULL : workers_try(b->ctx, call, scope, PATIENCE_US, a);
   if (answer) return answer;
   if (b->look == look_and_yield) {

@@ -1,13 +1,13 @@
-// What the evaluations of an operation do when their budget's round is used up (common/base/budget.h). Whoever
-// evaluates says so right before, and for as long as what is evaluated stands where it does:
+// Chooses what an evaluation does when it has used up a round of its work budget (common/base/budget.h). Set the mode
+// just before the evaluation. It is right only while the evaluated data stays where it is.
 //
-// - work_yields(): others run every millisecond. Nothing that is evaluated may point into what they can change: not
-//   into a row of an active scan, nor into anything that is not this operation's; and what was checked before is
-//   checked again afterwards. `save` (may be NULL) runs before each yield: there a scan is put to rest.
-// - work_pauses(): it stands in a scan's row, or holds locks for what is not proposed yet. After a millisecond the
-//   evaluation is given up (budget->paused, and it fails), to be done again where it may yield.
+// - work_yields(): the evaluation yields every millisecond. Its data must not point into memory that other fibers can
+//   change, such as a row of an active scan or anything else that the operation does not own. Earlier checks must be
+//   repeated afterwards. `save` runs before each yield, so that it can save a scan. It may be NULL.
+// - work_pauses(): use it if the data is in a scan's row, or if the caller holds locks for unproposed changes. After a
+//   millisecond the evaluation sets budget->paused and fails, and the caller repeats it where it may yield.
 // - work_off_loop(): the evaluation runs in the thread pool. It fails if the operation is killed or times out.
-// - work_rests(): nobody looks; also the state of a new budget.
+// - work_rests(): the budget makes no checks. A new budget is in this mode.
 #ifndef SHARDLET_NET_WORK_H
 #define SHARDLET_NET_WORK_H
 
@@ -15,12 +15,13 @@
 #include "common/net/loop/operation.h"
 
 void work_yields(struct operation *op, struct budget *b, void (*save)(void *ctx), void *ctx); // evaluation may yield
-struct budget *work_yielding(struct operation *op); // a new one that does, in its arena
+struct budget *work_yielding(struct operation *op); // Returns a new budget in the operation's arena that may yield.
 void work_pauses(const struct operation *op, struct budget *b);
 void work_off_loop(const struct operation *op, struct budget *b);
 void work_rests(struct budget *b);
 
-// Runs job(arg) in the thread pool, for an evaluation that may yield. false: the operation has ended meanwhile.
+// Runs job(arg) in the thread pool for an evaluation that may yield. Returns false if the operation was interrupted
+// meanwhile.
 bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err);
 
 #endif

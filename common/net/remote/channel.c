@@ -1,4 +1,4 @@
-// An outgoing connection. It reads all the time, so that the other side's end is noticed while it is idle.
+// An outgoing connection. It reads continuously, so it notices a close by the peer even while it is idle.
 #include "common/net/remote/channel.h"
 
 #include <netinet/in.h>
@@ -14,8 +14,9 @@
 #include "common/net/security/security.h"
 #include "common/net/server/cut.h"
 
-// A connection whose other end has vanished without a word (a cable, a container cut off its network) ends after so
-// long, whether bytes are under way or not, and the next one may reach it under a new address.
+// A peer can vanish without closing the connection, for example if a cable is pulled or a container is cut off its
+// network. The connection then ends after these times, whether or not data is in flight, so that a new connection can
+// reach the peer at a new address.
 enum { KEEPALIVE_SECONDS = 10, UNACKNOWLEDGED_MS = 10000 };
 
 static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent);
@@ -235,7 +236,7 @@ static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent) {
     channel_fail(c, ERR_HostUnreachable, uv_strerror(n));
     return false;
   }
-  *sent = true; // also the part that waits may go out before anybody can stop it
+  *sent = true; // a part that is only queued also counts, because it may be sent before it can be cancelled
   if ((size_t)n == bytes->len) return true;
   struct output *o = object_new(sizeof *o);
   *o = (struct output){.c = c, .bytes = *bytes};
@@ -283,7 +284,7 @@ static bool reaches_itself(struct channel *c) {
 static void on_connected(uv_connect_t *request, int status) {
   struct channel *c = request->data;
   free(request);
-  if (status == UV_ECANCELED) return; // given up by channel_close()
+  if (status == UV_ECANCELED) return; // cancelled by channel_close()
   c->connect_error = !status && reaches_itself(c) ? UV_ECONNREFUSED : status;
   if (!keeps_silent(c)) start_reading(c);
 }
@@ -318,7 +319,8 @@ static struct channel *start_connecting(struct loop *l, const char *host, bool c
   return c;
 }
 
-// As wait_progress(): a handshake that fails is the channel's failure.
+// Performs the TLS handshake. It returns false in the same cases as wait_progress(). A failed handshake fails the
+// channel instead.
 static bool start_tls(struct operation *op, struct channel *c, const char *host, int64_t until_ms, struct error *err) {
   const struct tls *tls = loop_security(op->loop)->tls;
   const char *name;
@@ -353,7 +355,8 @@ struct channel *channel_open(struct operation *op, const char *host, uint8_t *sc
   if (!address_resolve(op, host, until_ms, &a, err)) return NULL;
   bool waited = true;
   size_t refused = 0, unusable = 0;
-  for (size_t i = 0; i < a.n && waited && !o->fail_code; i++) { // without time for the others when it did not wait
+  // after a timeout or an interruption, no further address is tried.
+  for (size_t i = 0; i < a.n && waited && !o->fail_code; i++) {
     struct channel *c = o->c = start_connecting(op->loop, host, o->control, (const struct sockaddr *)&a.at[i], scratch);
     while (waited && !c->connected && !c->fail_code) waited = wait_progress(op, c, until_ms, err);
     if (waited && !c->fail_code) waited = start_tls(op, c, host, until_ms, err);

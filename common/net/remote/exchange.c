@@ -1,4 +1,5 @@
-// One command on one channel, and the two by which a daemon logs in on a new one.
+// Sends one command on a channel and reads its reply. Also has the two SASL commands with which a daemon authenticates
+// on a new channel.
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
@@ -141,6 +142,7 @@ bool log_in(struct operation *op, struct remotes *r, struct channel *c, const ch
     if (c->logged_in || err->code != ERR_AuthenticationFailed) return c->logged_in;
   }
   log_warn("ACCESS", "Failed to authenticate to another daemon because its key file differs", "host:s", host);
-  // As good as not there: callers turn to other members, and no client takes it for its own password.
+  // Report the host as unreachable, so that callers try other members, and so that no client mistakes the error for a
+  // wrong password of its own.
   return error_set(err, ERR_HostUnreachable, "it does not have the same --keyFile");
 }

@@ -1,4 +1,5 @@
-// The connections to one host: idle ones, the last used first, busy ones, and those that are being made.
+// The connections to one host: the idle ones (most recently used first), the busy ones, and those that are being
+// opened.
 #include "common/net/remote/pool.h"
 
 #include <stdlib.h>
@@ -33,7 +34,7 @@ void pool_free(void *pool) {
   free(pool);
 }
 
-// An idle connection that ends takes itself out.
+// Removes an idle connection that has failed.
 static void idle_failed(void *ctx, struct channel *c) {
   struct pool *p = ctx;
   list_remove(&p->idle, c);
@@ -41,8 +42,8 @@ static void idle_failed(void *ctx, struct channel *c) {
   channel_close(c);
 }
 
-// Neither failed nor with bytes that nobody asked for, after which the two sides would disagree about where a message
-// ends.
+// Returns true if the connection has not failed and has no unexpected bytes. With such bytes, the two sides would
+// disagree about where a message ends.
 static bool clean(const struct channel *c) {
   return !c->fail_code && !c->early.len && !c->frame.bytes.len;
 }

@@ -9,16 +9,16 @@ struct pool;
 struct pool *pool_new(void);
 void pool_free(void *pool);
 
-// A call passes through these in order: take_idle or, when there is none, add_busy with a new one; at the end check_in.
-// There are as many connections as calls: with a limit, calls that wait for something on the other side would keep
-// everybody else from it.
+// A call takes a connection with pool_take_idle(). If there is none, it opens one and passes it to pool_add_busy(). It
+// returns the connection with pool_check_in(). The number of connections is not limited, because calls that are blocked
+// on the host would otherwise keep all other calls from reaching it.
 enum { POOL_IDLE_MAX = 64 };
-struct channel *pool_take_idle(struct pool *p); // the one used last; NULL: none
+struct channel *pool_take_idle(struct pool *p); // Returns the most recently used idle connection, or NULL.
 void pool_add_busy(struct pool *p, struct channel *c);
-void pool_check_in(struct pool *p, struct channel *c,
-                   bool usable); // closes it when it is not, or when too many are idle
+// Returns a connection to the pool. Closes it if it is not usable, or if too many are idle.
+void pool_check_in(struct pool *p, struct channel *c, bool usable);
 
-// The new one is known here while it is made.
+// These functions register a connection attempt while it runs, so that pool_fail_busy() can cancel it.
 void pool_add_opening(struct pool *p, struct opening *o);
 void pool_remove_opening(struct pool *p, struct opening *o);
 

@@ -55,7 +55,7 @@ static bool check_staleness(enum read_mode mode, const bson_iter_t *it, struct e
          error_set(err, ERR_BadValue, "maxStalenessSeconds can not be set for the primary mode");
 }
 
-// Hedged reads are accepted and not done: they change nothing about the answer.
+// Hedged reads are accepted but not performed, because they would not change the result.
 static bool check_hedge(enum read_mode mode, const bson_iter_t *it, struct error *err) {
   if (!BSON_ITER_HOLDS_DOCUMENT(it)) return wrong_type(err, "$readPreference.hedge", "object");
   const bson_t *hedge = ITER_DOC(it);

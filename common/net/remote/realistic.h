@@ -51,11 +51,14 @@ extern bool realistic_failures;
 
 // The durations that depend on the mode.
 struct mode_durations {
-  int64_t failover_ms;        // the default of failoverTimeMillis
-  int64_t search_margin_ms;   // by which a search for a member outlasts a failover
-  int64_t silence_ms;         // for which a member that does not reply keeps its role
-  int64_t longest_quiesce_ms; // of a member before its shutdown
-  int64_t creation_ms;        // of a collection; MongoDB needs about 10 ms on one member, and 30 ms through a router
+  int64_t failover_ms;      // the default of failoverTimeMillis
+  int64_t search_margin_ms; // how much longer than a failover a search for a member lasts
+  // How long a member that does not reply keeps its role. MongoDB's monitor awaits a hello for 10 seconds, and it
+  // allows 10 more seconds for the reply.
+  int64_t silence_ms;
+  int64_t longest_quiesce_ms; // the longest quiesce period of a member before its shutdown
+  // The time to create a collection. MongoDB needs about 10 ms on one member, and 30 ms through a router.
+  int64_t creation_ms;
 };
 const struct mode_durations *mode_durations(void);
 

@@ -158,7 +158,7 @@ static bool check_cluster(struct operation *op, struct remotes *r, struct channe
          error_set(err, ERR_HostUnreachable, "the host has no cluster id, so it may have lost its data");
 }
 
-// The first command on a new connection: tells the other side who calls.
+// Sends the first command on a new connection, which identifies this process to the peer.
 static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
                         struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
@@ -204,7 +204,7 @@ static struct pool *pool_of(struct map *pools, const char *host) {
   return p;
 }
 
-// A connection that nobody else uses now. *fresh: it was made for this call.
+// Returns a connection for the exclusive use of one call. Sets *fresh if it was opened for this call.
 static struct channel *check_out(struct operation *op, struct remotes *r, struct pool *p, const char *host,
                                  int64_t until_ms, bool patient, bool *fresh, struct error *err) {
   *fresh = false;
@@ -272,7 +272,7 @@ static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_sc
     pool_check_in(p, c, ok && cluster_id_match(cluster_id_own(), c->cluster) == CLUSTER_ACCEPTED);
     if (ok) break;
     if (!*sent && !fresh && attempt == 0 && op_check(op, NULL)) {
-      pool_close_idle(p); // one of them was dead, so they all may be: the next one is new
+      pool_close_idle(p); // if one idle connection was dead, all may be, so the retry opens a new one
       continue;
     }
     report_unanswered(r, host, cmd);

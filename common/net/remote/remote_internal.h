@@ -11,7 +11,7 @@ enum { CONNECT_MS = 10000 };
 struct remotes {
   struct loop *loop;
   const char *app_name;
-  struct arena *arena; // of what lives as long
+  struct arena *arena; // for data that lives as long as the pools
   struct map *pools;   // struct pool *, by host
   struct map *probes;  // the same for remote_command.probe
   struct stream *streams;
@@ -32,11 +32,12 @@ struct remotes {
   uint8_t scratch[CHANNEL_READ_BYTES];
 };
 
-// One command on a channel: sends it and waits for the reply. *sent: whether any of it went out.
+// Sends one command on a channel and waits for the reply. Sets *sent if any part of the command was sent.
 bool exchange(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
               int64_t until_ms, bool *sent, const bson_t **reply, struct error *err);
 
-// On a new channel: both sides prove that they have the cluster's key, if this one has one. err: HostUnreachable.
+// Authenticates a new channel, if this daemon has a key file. Both sides prove that they have the cluster's key. Fails
+// with HostUnreachable if the keys differ.
 bool log_in(struct operation *op, struct remotes *r, struct channel *c, const char *host, int64_t until_ms,
             struct error *err);
 

@@ -1,8 +1,8 @@
-// The monitor of a replica set: a fiber a member asks `hello` every ten seconds, or at once when something points to a
-// change.
+// The monitor of a replica set. Each member has a fiber that sends it `hello` every ten seconds, or at once after a
+// sign of a change.
 //
-// A member is believed to be primary when its own hello says so and no primary with a greater electionId was seen (an
-// election's id grows with the term): a primary that was stopped and goes on cannot take the place of its successor.
+// A member counts as primary if its own hello says so and no primary with a greater electionId has been seen. The
+// electionId grows with the term, so a primary that was paused and then resumes cannot displace its successor.
 #include "common/net/remote/replica_set.h"
 
 #include <stdlib.h>
@@ -19,15 +19,14 @@
 #include "common/net/remote/unreached.h"
 
 enum {
-  INTERVAL_MS = 10000,        // of a healthy set
-  BUSY_INTERVAL_MS = 2000,    // of a member from which somebody waits for an answer
-  UNKNOWN_INTERVAL_MS = 2000, // of a member that does not answer
+  INTERVAL_MS = 10000,        // between the hellos to a healthy member
+  BUSY_INTERVAL_MS = 2000,    // while a call waits for the member's reply
+  UNKNOWN_INTERVAL_MS = 2000, // while the member does not answer
   WANTED_INTERVAL_MS = 25,    // while an operation waits for a member
   HELLO_TIMEOUT_MS = 2000,    // a stopped process accepts connections and never answers
-  REPLACED_TIMEOUT_MS = 500,  // of one whose place another took: what runs there can only fail
-  // MongoDB's monitor awaits a hello for 10 seconds, and it allows 10 more seconds for the reply.
-  // The pause between attempts to reach a member that is down is a fraction of its downtime, within these bounds. So a
-  // member that starts or restarts quickly is found quickly.
+  REPLACED_TIMEOUT_MS = 500,  // for a replaced primary, whose running calls can only fail
+  // The pause between attempts to reach a member that is down is a fraction of its downtime, within these bounds. A
+  // member that starts or restarts quickly is thus found quickly.
   BACK_OFF_DIVISOR = 8,
   BACK_OFF_MIN_MS = 5,
   BACK_OFF_MAX_MS = 250,
@@ -39,7 +38,7 @@ bool replica_sets_isolated;
 bool replica_set_parse(struct arena *a, const char *connection_string, const char **name, const char ***hosts,
                        size_t *n, struct error *err) {
   const char *slash = strchr(connection_string, '/');
-  if (strstr(connection_string, "://")) // not repeated: it may have a password
+  if (strstr(connection_string, "://")) // the message omits the string, because it may contain a password
     return error_set(err, ERR_FailedToParse, "a URI is not of the form SET/HOST:PORT,HOST:PORT");
   if (!slash || slash == connection_string || !slash[1]) {
     return error_set(err, ERR_FailedToParse, "'%s' is not of the form SET/HOST:PORT,HOST:PORT", connection_string);
@@ -109,8 +108,8 @@ static struct member *find_member(const struct replica_set *s, const char *host)
 
 static void watch_member(struct operation *op, void *arg);
 
-// Hears of changes of a member at once: a fiber a member holds a hello there that is answered when the member's role,
-// primary or configuration changes (topology.h). Members that give no topologyVersion are only polled.
+// To learn of changes at once, a second fiber for each member sends an awaitable hello. The member replies when its
+// role, its primary or its configuration changes (topology.h). Members without a topologyVersion are only polled.
 enum { AWAIT_MS = 10000, GRACE_MS = 2000, PAUSE_MS = 500, BETWEEN_MS = 10 };
 
 static void await_take_version(struct member *m, const bson_t *hello) {
@@ -119,7 +118,7 @@ static void await_take_version(struct member *m, const bson_t *hello) {
   m->topology = doc_doc(hello, "topologyVersion", &version) ? bson_copy(&version) : NULL;
 }
 
-// One held hello. false: the operation ends.
+// Sends one awaitable hello and handles its reply. Returns false if the operation is killed.
 static bool hold(struct operation *op, struct member *m) {
   struct replica_set *s = m->set;
   bson_t *hello = arena_bson(op->arena);
@@ -140,10 +139,10 @@ static bool hold(struct operation *op, struct member *m) {
     } else {
       member_take_hello(m, reply, -1);
     }
-    return op_sleep(op, BETWEEN_MS, &err); // whatever it answers, and however soon
+    return op_sleep(op, BETWEEN_MS, &err); // pause in any case, because the member may reply at once
   }
   bson_destroy(m->topology);
-  m->topology = NULL; // known again when the member answers
+  m->topology = NULL; // the member's next reply sets it again
   member_look(m);
   return op_sleep(op, PAUSE_MS, &err);
 }
@@ -191,14 +190,14 @@ static void append_hosts(const bson_t *hello, const char *field, struct buf *to)
   }
 }
 
-// The members that a hello names, with commas between; false: it names none.
+// Appends the members that a hello names, separated by commas. Returns false if it names none.
 static bool list_members(const bson_t *hello, struct buf *to) {
   append_hosts(hello, "hosts", to);
   append_hosts(hello, "passives", to);
   return to->len > 0;
 }
 
-// Takes the list apart.
+// Adds the hosts of a comma-separated list. It overwrites the list while it splits it.
 static void add_members(struct replica_set *s, struct buf *list) {
   char *save;
   for (char *host = strtok_r((char *)list->data, ",", &save); host; host = strtok_r(NULL, ",", &save))
@@ -232,7 +231,8 @@ static void take_members(struct replica_set *s, const bson_t *hello) {
   add_members(s, &list);
 }
 
-// Without a primary the members that others name are watched too: one of them may be it. None is dropped.
+// Also watches the hosts that a member names while no primary is known, because one of them may be the primary. It
+// drops no member.
 static void add_named_members(struct replica_set *s, const bson_t *hello) {
   __attribute__((cleanup(buf_cleanup))) struct buf list = {0};
   if (list_members(hello, &list)) add_members(s, &list);
@@ -246,7 +246,7 @@ static bool newest_election(struct replica_set *s, const bson_t *hello) {
   return true;
 }
 
-// Calls that hang on a member that went silent are given up when another one is primary.
+// Fails the calls that wait for unresponsive members, once another member is primary.
 static void interrupt_silent(struct replica_set *s) {
   if (!replica_set_primary(s)) return;
   for (struct member *m = s->members; m; m = m->next) {
@@ -266,7 +266,7 @@ static void shorten_hello(struct operation *op, void *arg) {
   replica_set_unref(m->set);
 }
 
-// Another member is primary: this one answers soon, or what runs there is given up.
+// Marks a former primary as replaced. Unless it replies within REPLACED_TIMEOUT_MS, its running calls are failed.
 static void replace(struct member *m) {
   change_kind(m, KIND_UNKNOWN, "replaced");
   m->replaced = true;
@@ -369,10 +369,10 @@ static void ask(struct operation *op, struct member *m) {
   if (m->kind != KIND_UNKNOWN) {
     log_warn("NETWORK", "Host failed in replica set", "replicaSet:s host:s error:e", s->name, m->host, &err);
   }
-  // Also where a new connection is refused at once or its name is gone: old ones may hang, if the host was cut off.
+  // This includes a refused connection or an unknown name, because older connections may hang if the host was cut off.
   m->silent = error_is_network(err.code);
   if (m->silent) remotes_interrupt(s->remotes, m->host, false);
-  m->replaced = false; // once told is enough: the next time it may take longer
+  m->replaced = false; // the short timeout applies only once, so the next hello has the ordinary one
   bool was_primary = m->kind == KIND_PRIMARY;
   forget_kind(m, &err);
   interrupt_silent(s);
@@ -391,13 +391,14 @@ static int64_t back_off_ms(const struct member *m) {
 
 static int64_t interval_ms(const struct member *m) {
   if (m->set->waiting && m->match != CLUSTER_ACCEPTED) return BACK_OFF_MAX_MS; // Each hello needs a new connection.
-  if (m->set->waiting) return m->down_since_ms ? 0 : WANTED_INTERVAL_MS; // the back-off alone paces the first case
+  // The back-off alone paces the hellos to a member that is down.
+  if (m->set->waiting) return m->down_since_ms ? 0 : WANTED_INTERVAL_MS;
   if (m->kind == KIND_UNKNOWN || m->kind == KIND_OTHER) return UNKNOWN_INTERVAL_MS;
   return remotes_waiting(m->set->remotes, m->host) ? BUSY_INTERVAL_MS : INTERVAL_MS;
 }
 
-// Waits until it is time to ask again. What decides about the interval changes meanwhile: who begins to wait for a
-// member signals `look`, calls are looked at now and then.
+// Waits until the next hello is due. The interval can change during the wait. An operation that begins to wait for a
+// member signals `look`, and the running calls are checked every BUSY_INTERVAL_MS.
 static bool wait_interval(struct operation *op, struct member *m) {
   int64_t asked = loop_now_ms(op->loop);
   struct error err;
@@ -559,7 +560,7 @@ bool replica_set_answers(struct operation *op, struct replica_set *s) {
       unknown |= !m->gone && !m->asked;
     }
     if (!unknown || s->closing) return false;
-    s->refs++; // the owner may let go of the set meanwhile
+    s->refs++; // the owner may release the set during the wait
     struct error ignored;
     bool goes_on = event_wait(op, &s->changed, &ignored);
     bool last = s->refs == 1;

@@ -1,4 +1,5 @@
-// Watches a replica set from outside: which member is primary, who is alive, how far away. As a driver's monitor does.
+// Monitors a replica set from outside, as a driver does. It tracks which member is primary, which members are alive,
+// and their round-trip times.
 #ifndef SHARDLET_NET_REPLICA_SET_H
 #define SHARDLET_NET_REPLICA_SET_H
 
@@ -8,13 +9,14 @@
 
 struct replica_set;
 
-// connection_string: "sh1/host:port,host:port". Monitoring (a hello a member every 10 s, many a second while somebody
-// waits for a member that fits) starts at once; the hosts given are seeds, the members are what the primary says.
+// Starts to monitor the set in `connection_string`, which has the form "sh1/host:port,host:port". The hosts are only
+// seeds, and the primary's reply determines the members. Each member gets a hello every 10 s, or many each second while
+// an operation waits for a suitable member.
 struct replica_set *replica_set_watch(struct loop *l, struct remotes *r, const char *connection_string,
                                       struct error *err);
-// Watches these hosts of the same set, too: it may have been replaced by them while nobody looked.
+// Adds the hosts of this string as seeds of the same set, because they may have replaced all known members unnoticed.
 bool replica_set_seed(struct replica_set *s, const char *connection_string, struct error *err);
-void replica_set_unwatch(struct replica_set *s); // no operation may use it any more, or begin to
+void replica_set_unwatch(struct replica_set *s); // Stops the monitor. No operation may be using it, or use it later.
 // Returns the monitor of a shard from `sets`, a map by shard name. If the shard's connection string or topologyTime has
 // changed, the monitor forgets its elections and its unlisted hosts, because they may belong to another set. If it watches
 // none of the listed hosts, a new monitor takes over. Each monitor runs until replica_sets_free(), so an operation may
@@ -27,11 +29,11 @@ struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct re
 void replica_sets_reseed(struct map *sets, const char *shard, const char *connection_string);
 void replica_sets_free(struct map *sets); // NULL is allowed
 const char *replica_set_name(const struct replica_set *s);
-// "sh1/h1:p1,h2:p2" as the set itself tells it, or as given until it has answered.
+// Returns "sh1/h1:p1,h2:p2" as the set reports it, or the given connection string until the set has replied.
 const char *replica_set_string(const struct replica_set *s);
 const char *replica_set_primary(const struct replica_set *s); // NULL = unknown now
-// Whether a member that serves data answered when asked last. Waits while none has and some were never asked: of those
-// nothing is known yet. false also when the operation ends.
+// Returns true if a primary or a secondary has replied to its last hello. If none has, it waits while some members have
+// never been queried. Also returns false if the operation is interrupted.
 bool replica_set_answers(struct operation *op, struct replica_set *s);
 // Returns a suffix for an error message if the set has lost its data or an address leads to another cluster, and "" otherwise.
 const char *replica_set_cause(struct arena *a, const struct replica_set *s);
@@ -54,11 +56,13 @@ void replica_set_allow_fallback(struct replica_set *s);
 // primary or such a secondary.
 bool replica_set_select_fallback(struct operation *op, struct replica_set *s, const char **secondary,
                                  struct error *err);
-// What a call on a host taught: not-primary and network errors make the monitor look again at once.
+// Reports a failed call to the monitor. After a "not primary" error or a network error, the monitor checks again at
+// once.
 void replica_set_report(struct replica_set *s, const char *host, const struct error *err);
 
-// remote_call() on the selected member. `idempotent`: network errors are retried on the next primary, three times, and
-// not-primary errors for ten seconds; otherwise only failures that surely happened before execution are.
+// Selects a member and runs remote_call() on it. If the command is `idempotent`, a network error is retried three times
+// on the next primary, and a "not primary" error is retried for ten seconds. Otherwise the call is retried only if the
+// command has certainly not run.
 bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                       bool idempotent, const struct remote_command *cmd, const bson_t **reply, const char **host,
                       struct error *err);
@@ -68,7 +72,8 @@ bool replica_set_outcome_is_unknown(const struct error *err);
 // remote_call() on one member, without retries. A failure is reported to the monitor.
 bool replica_set_call_host(struct operation *op, struct replica_set *s, const char *host,
                            const struct remote_command *cmd, const bson_t **reply, struct error *err);
-// replica_set_call() on the primary, as daemons talk to each other. timeout_ms 0: remote_call()'s own. reply may be NULL.
+// Runs replica_set_call() on the primary, which is how daemons usually call each other. If `timeout_ms` is 0, only the
+// operation's deadline applies. `reply` may be NULL.
 bool replica_set_call_primary(struct operation *op, struct replica_set *s, const char *db, const bson_t *body,
                               int64_t timeout_ms, bool idempotent, const bson_t **reply, struct error *err);
 

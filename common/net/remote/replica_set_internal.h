@@ -14,17 +14,17 @@ struct member {
   bson_t *tags;           // NULL = none
   double rtt_ms;          // smoothed, < 0 = not measured
   int64_t last_write_ms;  // its lastWriteDate
-  int64_t last_update_ms; // wall clock of the last answer
+  int64_t last_update_ms; // the wall time of its last reply
   bool gone;              // no longer in the set
   bool look_now;          // do not wait for the interval
   bool silent;            // its last hello failed: calls may hang on it
-  bool asked;             // once at least, whatever it answered
-  int64_t asked_ms;       // since when it is asked (loop time), 0 = it is not
+  bool asked;             // at least one hello has ended, with or without a reply
+  int64_t asked_ms;       // the loop time at which the pending hello was sent; 0 = none is pending
   int64_t down_since_ms;  // loop time of the first failed hello since the last reply, or 0
   int64_t replied_ms;     // loop time of its last reply to a hello
   bool replaced;          // another one is primary now, and this one has not answered since
   bson_t *topology;       // its topologyVersion; NULL = it gave none
-  struct operation *op;   // its monitor
+  struct operation *op;   // the operation that polls it
   struct operation *await_op;
   struct event look;
   struct replica_set *set;
@@ -40,14 +40,14 @@ struct member {
 struct replica_set {
   char *name;
   char *given;   // the connection string
-  char *current; // as the set tells it; NULL until it has
+  char *current; // the connection string that the set reports; NULL until it has replied
   struct loop *loop;
   struct remotes *remotes;
   struct member *members;
   size_t waiting;       // operations that wait for a member that fits
-  struct event changed; // something was learnt
+  struct event changed; // signalled after each hello
   bool falls_back;      // see replica_set_allow_fallback()
-  size_t refs;          // the owner and each member's fiber
+  size_t refs;          // one for the owner and one for each member's fiber
   bool closing;
   int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
   uint8_t election[12];    // the greatest electionId of a primary that was seen
@@ -64,8 +64,9 @@ struct replica_set {
   struct replica_set *former; // the shard's previous monitor, or NULL
 };
 
-void member_look(struct member *m);                                             // asks it again at once
-void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us); // took_us < 0: it was held there
+void member_look(struct member *m); // Sends the member another hello at once.
+// `took_us` is negative for an awaitable hello, whose duration is not a round-trip time.
+void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us);
 void replica_set_unref(struct replica_set *s);
 
 // Sets m->match from a hello, and logs a mismatch.

@@ -1,5 +1,5 @@
-// Choosing a member by read preference, and calling it with retries. As the drivers' server selection specification has
-// it.
+// Selects a member by read preference, following the drivers' server selection specification, and calls it with
+// retries.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -14,12 +14,12 @@ enum {
   FALLBACK_MS = 2500, // longer than an election with the default electionTimeoutMillis
   MISMATCH_MS = 500,  // limits a search if the set was replaced; the monitor checks that again meanwhile
   LATENCY_WINDOW_MS = 15,
-  HEARTBEAT_MS = 10000, // what staleness is reckoned with
+  HEARTBEAT_MS = 10000, // the heartbeat interval in the specification's formula for staleness
   MAX_ATTEMPTS = 4,     // the first and three retries
-  // A primary that hands over refuses writes and still says what it is, until another one has been elected: such
-  // refusals are no attempts, they are waited out.
+  // During a handover, a primary rejects writes but still reports itself as primary until its successor is elected.
+  // Such rejections do not count as attempts, and the call keeps retrying for this long.
   HANDOVER_MS = 10000,
-  HANDOVER_PAUSE_MS = 10, // grows by itself
+  HANDOVER_PAUSE_MS = 10, // the first pause, which doubles with each rejection
   HANDOVER_MAX_PAUSE_MS = 200,
 };
 
@@ -34,7 +34,7 @@ static bool tags_match(const struct member *m, const bson_t *wanted) {
   return true;
 }
 
-// How far a secondary is behind: against the primary where one is known, else against the freshest secondary.
+// Estimates a secondary's lag behind the primary, or behind the most recent secondary if no primary is known.
 static int64_t staleness_ms(const struct replica_set *s, const struct member *m) {
   const struct member *freshest = NULL;
   for (const struct member *other = s->members; other; other = other->next) {
@@ -61,7 +61,7 @@ static bool fits(const struct replica_set *s, const struct member *m, const stru
   return !w->max_staleness_ms || m->kind == KIND_PRIMARY || staleness_ms(s, m) <= w->max_staleness_ms;
 }
 
-// One of those that fit and are nearly as near as the nearest, by chance.
+// Returns a random suitable member whose round-trip time is within LATENCY_WINDOW_MS of the nearest one's, or NULL.
 static const struct member *pick(const struct replica_set *s, const struct wish *w) {
   double nearest = -1;
   for (const struct member *m = s->members; m; m = m->next) {
@@ -76,7 +76,7 @@ static const struct member *pick(const struct replica_set *s, const struct wish 
   return chosen;
 }
 
-// The tag sets are tried in order; no list at all, or an empty set in it, fits everybody.
+// Tries the tag sets in order. A missing list or an empty tag set matches every member.
 static const struct member *pick_tagged(const struct replica_set *s, struct wish w, const bson_t *preference) {
   bson_t sets;
   bson_iter_t it;
@@ -177,7 +177,7 @@ static bool select_member(struct operation *op, struct replica_set *s, struct se
   if (s->waiting++ == 0) {
     for (struct member *each = s->members; each; each = each->next) member_look(each);
   }
-  s->refs++; // the owner may let go of the set meanwhile
+  s->refs++; // the owner may release the set during the wait
   bool ok = await_member(op, s, x, err);
   s->waiting--;
   replica_set_unref(s);
@@ -211,15 +211,15 @@ bool replica_set_call_host(struct operation *op, struct replica_set *s, const ch
   return false;
 }
 
-// Whether the command surely had no effect, so that even a write may be sent again: it never reached the other side, or
-// was refused there before it began.
+// Returns true if the command has certainly had no effect, so that even a write may be sent again. Either it never
+// reached the host, or the host rejected it before it began.
 static bool surely_not_run(const struct error *err, bool may_have_run) {
   return !may_have_run || err->code == ERR_NotWritablePrimary || err->code == ERR_NotPrimaryNoSecondaryOk ||
          err->code == ERR_NotPrimaryOrSecondary;
 }
 
-// Whether a refusal is one that ends when the set has a new primary. A secondary that says that it is none will not
-// become one because it is asked again.
+// Returns true if the error will stop once the set has a new primary. That excludes NotWritablePrimary from a member
+// that was chosen as a secondary, because repeating the call does not make it primary.
 static bool awaits_successor(enum read_mode mode, int32_t code) {
   bool of_secondary = mode == READ_SECONDARY || mode == READ_SECONDARY_PREFERRED;
   return error_is_not_primary(code) && !(of_secondary && code == ERR_NotWritablePrimary);
@@ -258,8 +258,8 @@ static bool call_with_retries(struct operation *op, struct replica_set *s, enum 
                               const bson_t **reply, const char **host, struct error *err) {
   bool may_have_run;
   struct remote_command sent = *cmd;
-  struct error unknown; // what ended an attempt that may have been carried out
-  unknown.code = 0;     // and not its kilobyte of text, with every call
+  struct error unknown; // the error of an attempt that may have been executed
+  unknown.code = 0;     // set only the code, because zeroing the kilobyte of text would slow every call
   int64_t patience_ends = loop_now_ms(op->loop) + HANDOVER_MS + failover_time_ms, pause = HANDOVER_PAUSE_MS;
   sent.needs_cluster_id = true;
   sent.movable = idempotent && mode != READ_PRIMARY;

@@ -1,4 +1,4 @@
-// What the monitor of a replica set knows.
+// Reports the state that a replica set's monitor has observed.
 #ifndef SHARDLET_NET_REPLICA_SET_STATUS_H
 #define SHARDLET_NET_REPLICA_SET_STATUS_H
 

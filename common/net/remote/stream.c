@@ -1,4 +1,5 @@
-// Raw streams to other daemons: connect, a command that the other side accepts, then bytes in one direction.
+// One-way byte streams to other daemons. A stream connects, sends a command that the peer must accept, and then sends
+// raw bytes.
 #include <stdlib.h>
 
 #include "common/base/log.h"
@@ -18,7 +19,7 @@ struct stream {
   void (*on_open)(void *ctx);
   void (*on_close)(void *ctx);
   void *ctx;
-  struct operation *op;    // connects; NULL afterwards
+  struct operation *op;    // the operation that opens the stream; NULL afterwards
   struct channel *channel; // while it is open
   struct buf unsent;       // what is to be sent when it opens
   bool ending;
@@ -38,7 +39,7 @@ static void end_stream(void *arg) {
   free(s);
 }
 
-// The end comes from the loop, never inside a call by the stream's owner.
+// Ends the stream later from the loop, so that on_close() never runs inside a call by the stream's owner.
 static void schedule_end(struct stream *s) {
   if (s->ending) return;
   s->ending = true;

@@ -20,11 +20,11 @@
 enum {
   MAX_WORKERS = 16,
   CALL_MS = 60000, // as MongoDB's
-  LONG_MS = 1000,  // a call that takes longer gives way to other processes
+  LONG_MS = 1000,  // a call that takes longer lowers its worker's scheduling priority
   KEPT_MS = 1000,
   IDLE_MS = 10000,
   TEND_MS = 250,
-  QUEUE_MS = 2, // nobody tells of an operation's end: the first in the queue looks so often
+  QUEUE_MS = 2, // Nothing signals the end of an operation, so the first waiter in the queue polls at this interval.
   READ_BYTES = 256 * 1024,
   MAX_ANSWER_BYTES = 2 * DOC_MAX_BYTES, // only a corrupted worker sends more
   NICER = 5,
@@ -39,14 +39,14 @@ struct worker {
   uint64_t owner;   // an operation's id
   int64_t since_ms; // when the last call began or ended
   bool fresh;       // the owner has not called yet
-  bool scoped;      // ... has given its scope
-  bool has_stored;  // ... has given its stored functions
-  bool busy;        // a call's answer was not taken yet
-  bool awaited;     // ... and the owner waits for it
+  bool scoped;      // the owner has sent its scope
+  bool has_stored;  // the owner has sent its stored functions
+  bool busy;        // a call's result has not been read yet
+  bool awaited;     // the owner is waiting for that result
   bool broken;      // the process is gone
-  bool demoted;     // which cannot be taken back: it serves no other owner
+  bool demoted;     // Its priority was lowered, which cannot be undone, so it is not reused for another owner.
   struct buf out, in;
-  size_t call_at, sent; // in `out`
+  size_t call_at, sent; // the offsets in `out` of the call and of the first unsent byte
 };
 
 struct workers {
@@ -113,7 +113,8 @@ static void select_environment(char *out[static N_INHERITED + 1]) {
   *out = NULL;
 }
 
-// An errno, or 0. Not uv_spawn(): its fork() takes time by the daemon's memory.
+// Starts a worker, and returns 0 or an errno. It avoids uv_spawn(), whose fork() takes time in proportion to the
+// daemon's memory.
 static int spawn(pid_t *pid, int *fd) {
   char *const argv[] = {ENGINE_NAME, ENGINE_ARGUMENT, NULL};
   char *environment[N_INHERITED + 1];
@@ -169,7 +170,7 @@ void workers_close(struct loop *l) {
   l->workers = NULL;
 }
 
-// --- whose they are ---
+// --- ownership of workers ---
 
 static struct worker *worker_of(const struct operation *op) {
   const struct workers *p = op->loop->workers;
@@ -239,7 +240,7 @@ static bool is_sending(const struct worker *w) {
   return w->sent < w->out.len;
 }
 
-// Sends or receives what the socket allows. true: the answer is whole.
+// Sends or receives as much as the socket allows. Returns true once the whole result has arrived.
 static bool transfer(struct worker *w) {
   bool sending = is_sending(w);
   ssize_t n = sending ? send(w->fd, w->out.data + w->sent, w->out.len - w->sent, MSG_NOSIGNAL)
@@ -255,7 +256,8 @@ static bool transfer(struct worker *w) {
   return !w->broken;
 }
 
-// Takes the call as far as it goes without waiting; another one that was given up is finished first.
+// Advances the call as far as possible without waiting, and returns its result or NULL. If an abandoned call is still
+// running, that call is finished first.
 static const bson_t *advance(struct worker *w, const bson_t *call, const bson_t *scope, const bson_t *stored,
                              struct arena *a) {
   for (;;) {

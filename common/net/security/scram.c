@@ -33,7 +33,7 @@ bool scram_by_name(const char *name, enum scram_hash *hash) {
 
 // --- arithmetic ---
 
-// Keys that were not computed must not be compared.
+// Exits if a hash has failed, because keys that were not computed must never be compared.
 static void must(bool done) {
   if (!done) log_fatal("ACCESS", "OpenSSL cannot compute a hash", NULL);
 }
@@ -50,7 +50,7 @@ static void hash_key(const struct scram_keys *k, const uint8_t *key, uint8_t *ou
   must(EVP_Digest(key, key_bytes(k), out, NULL, mechanisms[k->hash].digest(), NULL));
 }
 
-// Makes the proof of the client's key, and that key of the proof.
+// XORs `in` with the client's signature. This turns the client key into the proof, and the proof back into the key.
 static void mask(const struct scram_keys *k, const char *transcript, const uint8_t *in, uint8_t *out) {
   sign(k, k->stored, transcript, out);
   for (size_t i = 0; i < key_bytes(k); i++) out[i] ^= in[i];
@@ -62,7 +62,7 @@ static const char *encode(struct arena *a, const void *data, size_t len) {
   return (const char *)text;
 }
 
-// How many bytes; 0: it is no base64, or they are more than `room`.
+// Decodes base64, and returns the number of bytes. Returns 0 if the text is invalid or the bytes exceed `room`.
 static size_t decode(const char *text, uint8_t *out, size_t room) {
   size_t len = strlen(text);
   uint8_t padded[PAYLOAD_BYTES];
@@ -85,7 +85,8 @@ static const char *digest_password(struct arena *a, const char *user, const char
 
 const char *scram_prepare(struct arena *a, enum scram_hash hash, const char *user, const char *password,
                           struct error *err) {
-  enum { EMPTY = 50687, PROHIBITED = 50692, UNITS_A_BYTE = 6 }; // normalizing makes at most 18 characters of 3 bytes
+  // normalization expands a character of 3 bytes to at most 18 characters.
+  enum { EMPTY = 50687, PROHIBITED = 50692, UNITS_A_BYTE = 6 };
   size_t len = strlen(password);
   if (!len || len > PASSWORD_BYTES)
     return error_null(err, len ? ERR_BadValue : EMPTY, "A password has from 1 to %d bytes", PASSWORD_BYTES);
@@ -140,7 +141,7 @@ bool scram_keys_read(const bson_t *credentials, enum scram_hash hash, struct scr
 
 // --- messages ---
 
-// The value of "letter=value," at *at, which moves behind it. NULL: something else stands there.
+// Returns the value of "letter=value," at *at, and advances *at past it. Returns NULL if there is no such attribute.
 static char *take(struct arena *a, const char **at, char letter) {
   if ((*at)[0] != letter || (*at)[1] != '=') return NULL;
   const char *value = *at + 2;

@@ -21,7 +21,7 @@ struct tls {
   enum tls_mode mode;
   const struct options *options;
   const char *password, *cluster_password;
-  pthread_mutex_t *lock; // of `current`; a session keeps the context that it began with
+  pthread_mutex_t *lock; // protects `current`; a session keeps the context that it began with
   struct contexts current;
   BIO_METHOD *buffers;
   struct tls_client_settings client;
@@ -29,13 +29,14 @@ struct tls {
 
 struct tls_session {
   SSL *ssl;
-  // The caller's, during one call: an idle session keeps no buffer.
+  // These point to the caller's buffers during one call, so an idle session holds no buffer.
   const uint8_t *input;
   size_t input_len;
   struct buf *output;
 };
 
-// Empties this thread's queue of errors, which the next call would take for its own.
+// Returns the reason for OpenSSL's error. It also clears the thread's error queue, because the next call would
+// otherwise report these errors as its own.
 static const char *take_reason(void) {
   unsigned long code = ERR_peek_error();
   const char *text = ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
@@ -43,7 +44,7 @@ static const char *take_reason(void) {
   return text ? text : "TLS has failed";
 }
 
-// --- what OpenSSL takes for the network ---
+// --- the BIO that connects OpenSSL to the caller's buffers ---
 
 static int read_input(BIO *bio, char *to, size_t room, size_t *n) {
   struct tls_session *s = BIO_get_data(bio);
@@ -93,7 +94,7 @@ static bool load_identity(SSL_CTX *ctx, const struct tls *t, bool of_cluster, st
   const char *option = of_cluster ? "tlsClusterFile" : own,
              *password = of_cluster ? "tlsClusterPassword" : own_password;
   const char *path = options_string(o, option, "");
-  // Without any, OpenSSL would ask at the terminal.
+  // Without a password here, OpenSSL would prompt for one on the terminal.
   SSL_CTX_set_default_passwd_cb_userdata(ctx, (void *)(of_cluster ? t->cluster_password : t->password));
   if (SSL_CTX_use_certificate_chain_file(ctx, path) != 1) return unusable(o, option, err);
   if (SSL_CTX_use_PrivateKey_file(ctx, path, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ctx) == 1) return true;
@@ -137,7 +138,7 @@ static int accept_address_as_name(int valid, X509_STORE_CTX *store) {
   return same;
 }
 
-// The verdict is kept all the same, for tls_peer_subject().
+// Accepts any certificate. OpenSSL still records the result of the verification, which tls_peer_subject() checks.
 static int accept_invalid(int valid, X509_STORE_CTX *store) {
   return 1;
 }
@@ -145,7 +146,8 @@ static int accept_invalid(int valid, X509_STORE_CTX *store) {
 static bool configure(SSL_CTX *ctx, const struct options *o, int verify, struct error *err) {
   SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
   SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
-  SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF); // every connection shows its certificate
+  // without session resumption, every connection presents its certificate.
+  SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(ctx, 0);
   SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_verify(ctx, verify,
@@ -173,7 +175,7 @@ static bool announce_authorities(SSL_CTX *ctx, const struct options *o, struct e
   return true;
 }
 
-// *c is the caller's to free, also after a failure.
+// The caller must free *c, even after a failure.
 static bool load_contexts(const struct tls *t, struct contexts *c, struct error *err) {
   const struct options *o = t->options;
   *c = (struct contexts){SSL_CTX_new(TLS_server_method()), SSL_CTX_new(TLS_client_method())};
@@ -260,7 +262,8 @@ const struct tls_client_settings *tls_client_settings(const struct tls *t) {
 
 // --- sessions ---
 
-// A record's type and version. As a message's length they would be more than 64 KB, which no first message has.
+// Recognizes the type and version of a TLS record. Read as the length of a message, these bytes would exceed 64 KB, and
+// no first message is that large.
 bool tls_begins(const uint8_t *data, size_t len) {
   return data[0] == SSL3_RT_HANDSHAKE && (len < 3 || (data[1] == TLS1_VERSION_MAJOR && data[2] != 0));
 }

@@ -1,20 +1,21 @@
-// TLS by OpenSSL, as a filter of bytes: it knows no socket, and never waits.
+// TLS with OpenSSL, as a filter of bytes. It uses no sockets and never waits.
 #ifndef SHARDLET_NET_TLS_H
 #define SHARDLET_NET_TLS_H
 
 #include "common/base/buf.h"
 #include "common/base/options.h"
 
-// Clients may use TLS from ALLOWED on, daemons use it among themselves from PREFERRED on.
+// Clients may use TLS in the mode TLS_ALLOWED and above. Daemons use it with each other in TLS_PREFERRED and above.
 enum tls_mode { TLS_DISABLED, TLS_ALLOWED, TLS_PREFERRED, TLS_REQUIRED };
 
 struct tls; // a process's certificates and settings; any thread may use it
 
-// From --tlsMode and its kin; lives in `a`. *out is NULL without TLS. err BadValue: the option, its file, and why.
+// Reads --tlsMode and the related options. The result lives in `a`, and *out is NULL if TLS is disabled. Fails with
+// BadValue, whose message names the option, its file and the reason.
 bool tls_from_options(struct arena *a, const struct options *o, struct tls **out, struct error *err);
 // Does the same for a program that only connects. It ignores --tlsMode, and a certificate is optional.
 bool tls_for_client(struct arena *a, const struct options *o, struct tls **out, struct error *err);
-// Reads the files of those options anew, for sessions from now on; blocks. After a failure all is as it was.
+// Reloads the files of those options for all later sessions. It blocks the thread. A failure changes nothing.
 bool tls_rotate(struct tls *t, struct error *err);
 enum tls_mode tls_mode(const struct tls *t); // t may be NULL
 
@@ -35,17 +36,19 @@ const char *tls_option_path(struct arena *a, const struct options *o, const char
 struct tls_session;
 
 struct tls_session *tls_accept(const struct tls *t);
-// name: the host or address that the other side's certificate has to name. tls_receive() of no bytes begins.
+// Starts a client session. `name` is the host or address that the peer's certificate must have. Call tls_receive() with
+// no bytes to begin the handshake.
 struct tls_session *tls_connect(const struct tls *t, const char *name);
 void tls_session_free(struct tls_session *s); // NULL is allowed
 
-// Takes bytes from the network. What they say is appended to *plain, and to *wire what has to be sent in answer, also
-// after a failure. Returns NULL, or why the session is over: a static text, "" when the other side has ended it.
+// Processes bytes from the network. Appends the decrypted data to *plain, and any bytes that must be sent in response
+// to *wire, even after a failure. Returns NULL while the session continues. Otherwise returns the reason for its end,
+// which is "" if the peer has closed it.
 const char *tls_receive(struct tls_session *s, const uint8_t *data, size_t len, struct buf *plain, struct buf *wire);
 bool tls_established(const struct tls_session *s);
 // Appends the encrypted form of *plain to *wire. false: the session is over.
 bool tls_send(struct tls_session *s, const struct buf *plain, struct buf *wire);
-// The subject of the other side's certificate as RFC 2253 writes it; NULL: it has shown none that is valid.
+// Returns the subject of the peer's certificate in the format of RFC 2253, or NULL if it has presented no valid one.
 const char *tls_peer_subject(const struct tls_session *s, struct arena *a);
 // Returns the name under which the client of an accepted session can verify this server. That is the name in its
 // handshake (SNI), or else the IP address `address` if the certificate has it, or else NULL. The session owns the name.

@@ -5,7 +5,7 @@
 
 struct acting_user {
   struct user_name name; // must be first
-  const uint8_t *roles;  // travel as bytes, which are validated only when somebody asks for them
+  const uint8_t *roles;  // forwarded as raw bytes, which are validated only when they are read
   uint32_t roles_len;
 };
 

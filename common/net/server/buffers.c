@@ -1,4 +1,4 @@
-// Turns for large requests, and the end of connections that hold memory and move nothing.
+// Admits large requests in order, and closes the connections that hold memory without transferring data.
 #include "common/net/server/buffers.h"
 
 #include <malloc.h>
@@ -9,14 +9,16 @@
 
 enum {
   MIB = 1024 * 1024,
-  // Time is counted in looks: a process that was stopped must not take everybody else for stalled.
+  // Time is counted in checks of the timer, so that a process that was paused does not consider all connections
+  // stalled.
   LOOK_MS = 500,
   STALLED_LOOKS = 6,
   PROGRESS_BYTES = 64 * 1024,
-  // Those that run may wait for a lock that only one in the queue can free: a class that stands still takes one more.
+  // The running requests may be waiting for a lock that only a queued request can release. A size class that makes no
+  // progress for this many checks therefore admits one more request.
   STUCK_LOOKS = 10,
   OVERDRAFT = 4,
-  UNSENT_BYTES = 256 * MIB, // at OVERDRAFT times as much one idle look is enough
+  UNSENT_BYTES = 256 * MIB, // above OVERDRAFT times this limit, one check without progress closes a connection
   LARGE_REPLY_BYTES = 4 * MIB,
   TRIM_LOOKS = 10,
 };
@@ -44,7 +46,8 @@ void buffers_close(struct buffers *b) {
 static void look(uv_timer_t *timer);
 
 static void keep_looking(struct buffers *b) {
-  if (!uv_is_active((uv_handle_t *)&b->timer)) (void)uv_timer_start(&b->timer, look, LOOK_MS, 0); // refused once closed
+  // has no effect once the timer is closed.
+  if (!uv_is_active((uv_handle_t *)&b->timer)) (void)uv_timer_start(&b->timer, look, LOOK_MS, 0);
 }
 
 static void append(struct claim **list, struct claim *c) {
@@ -113,7 +116,7 @@ void buffers_set_unsent(struct buffers *b, struct claim *c, size_t bytes) {
   if (b->unsent > UNSENT_BYTES) keep_looking(b);
 }
 
-// --- who moves nothing ---
+// --- stalled connections ---
 
 static int idle_looks(const struct buffers *b, struct claim *c) {
   size_t moved = b->hooks->moved(c);

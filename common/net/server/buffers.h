@@ -1,9 +1,9 @@
-// The memory that a server's connections hold together: large requests, and replies that are not read. Internal to
+// Limits the total memory that a server's connections hold for large requests and for unread replies. Internal to
 // common/net.
 //
-// A large request takes its turn: until then it is not read on, and waits in its sender. Turns go in order within three
-// classes of size, so that nobody waits for much larger ones; a request of up to 1 MiB never waits. A connection that
-// moves nothing is given up only when what it holds is needed.
+// A large request must wait for admission. Until then the server does not read the rest of it, so the data stays with
+// the sender. Requests are admitted in order within three size classes, so that none waits for much larger ones. A
+// request of up to 1 MiB never waits. A connection that transfers nothing is closed only when its memory is needed.
 #ifndef SHARDLET_NET_BUFFERS_H
 #define SHARDLET_NET_BUFFERS_H
 
@@ -13,29 +13,29 @@
 
 enum { BUFFERS_SMALL_BYTES = 1024 * 1024, BUFFERS_CLASSES = 3 };
 
-// What one connection holds for one direction.
+// The memory that one connection holds for its input or its output.
 struct claim {
   void *owner;
   enum { CLAIM_NONE, CLAIM_WAITS, CLAIM_MOVES, CLAIM_RUNS } state; // the owner sets RUNS when the request is whole
   size_t bytes;
-  size_t moved; // as of the last look that found progress
+  size_t moved; // the result of moved() at the last check that found progress
   int idle_looks;
   struct claim *prev, *next;
 };
 
 struct buffer_hooks {
   void (*admitted)(struct claim *c);
-  size_t (*moved)(const struct claim *c); // a count of bytes that rises
-  void (*stalled)(struct claim *c);       // it has been released: the connection is to end
+  size_t (*moved)(const struct claim *c); // Returns the number of bytes transferred so far, which only increases.
+  void (*stalled)(struct claim *c);       // The claim has been released, and its connection must be closed.
 };
 
 struct buffers {
   const struct buffer_hooks *hooks;
-  uv_timer_t timer; // runs while anybody waits, too much is unsent, or a trim is due
+  uv_timer_t timer; // runs while a request waits, too much is unsent, or a trim is due
   struct size_class {
     struct claim *waiting, *admitted;
     size_t bytes;
-    int idle_looks; // since one came or went
+    int idle_looks; // the checks since a claim was last admitted or released
   } classes[BUFFERS_CLASSES];
   struct claim *replies;
   size_t unsent;
@@ -44,11 +44,13 @@ struct buffers {
 };
 
 void buffers_init(struct buffers *b, struct loop *l, const struct buffer_hooks *hooks);
-void buffers_close(struct buffers *b); // the timer; claims may still come and go
+void buffers_close(struct buffers *b); // Closes the timer. Claims may still be made and released afterwards.
 
-// A request of more than BUFFERS_SMALL_BYTES. If it is CLAIM_WAITS afterwards, admitted() follows.
+// Claims the memory for a request of more than BUFFERS_SMALL_BYTES. If its state is then CLAIM_WAITS, admitted() is
+// called later.
 void buffers_claim_request(struct buffers *b, struct claim *c, size_t bytes);
-void buffers_release_request(struct buffers *b, struct claim *c); // in any state; others may be admitted inside
+// Releases a claim in any state. It may admit other claims before it returns.
+void buffers_release_request(struct buffers *b, struct claim *c);
 void buffers_set_unsent(struct buffers *b, struct claim *c, size_t bytes);
 // Reports the size of a reply. The allocator keeps the memory of large replies until they have paused for some seconds.
 void buffers_note_reply(struct buffers *b, size_t bytes);

@@ -1,7 +1,7 @@
-// A client's connection: bytes in, requests one after another, bytes out.
+// A client's connection. It reads messages, runs their requests one at a time, and writes the replies.
 //
-// While a request runs, what arrives is kept as it is (connection.early) up to a limit, then reading stops: a client
-// that sends without reading costs a bounded amount of memory. The next request begins when little output waits.
+// While a request runs, further input is kept unparsed in connection.early. Reading stops at a limit, so a client that
+// sends without reading costs a bounded amount of memory. The next request begins only when little output is unsent.
 // buffers.h limits the memory of all connections together, and connection_client.c describes the client.
 #include "common/base/clock.h"
 #include "common/base/log_connections.h"
@@ -41,10 +41,10 @@
 #include "proto/message_parts.h"
 
 enum {
-  EARLY_BYTES = 256 * 1024,   // so much is read ahead of the request that runs
+  EARLY_BYTES = 256 * 1024,   // the limit for reading ahead of the running request
   OUTPUT_BYTES = 1024 * 1024, // the next request waits while more than this is unsent
   KEEPALIVE_SECONDS = 120,
-  PROBE_BYTES = 4096, // a larger request is no ping or hello
+  PROBE_BYTES = 4096, // a larger request cannot be a ping or a hello
 };
 
 static void proceed(struct connection *c);
@@ -76,7 +76,7 @@ static void log_connection(const struct connection *c, const char *context, cons
 }
 
 static void log_client(const struct connection *c, const bson_t *first_request) {
-  enum { CLIENT_BYTES = 1024 }; // drivers keep below 512
+  enum { CLIENT_BYTES = 1024 }; // drivers send less than 512 bytes
   bson_t client;
   if (!c->counted || !doc_doc(first_request, "client", &client) || client.len > CLIENT_BYTES) return;
   bson_t *attr = BCON_NEW("remote", BCON_UTF8(c->remote), "client", BCON_UTF8(c->name));
@@ -281,7 +281,7 @@ static void forget_departure(struct connection *c) {
   c->departed_bytes = 0;
 }
 
-// The other side has gone: nobody waits for the running request's reply.
+// Handles a client's disconnect, after which the running request's reply has no receiver.
 static void lost(struct connection *c) {
   if (c->gone) return;
   c->gone = true;
@@ -383,7 +383,8 @@ static size_t unsent(const struct connection *c) {
   return uv_stream_get_write_queue_size((const uv_stream_t *)&c->tcp);
 }
 
-// What the socket does not take at once waits, and the buffer with it: *bytes is empty then.
+// Writes the bytes. If the socket does not take all of them at once, the write takes over the buffer and leaves *bytes
+// empty.
 static void write_bytes(struct connection *c, struct buf *bytes) {
   if (c->gone || !bytes->len) return;
   c->server->traffic.bytes_out += (int64_t)bytes->len;
@@ -455,7 +456,7 @@ static void send_reply(struct connection *c, const struct message *request, bson
 
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body) {
   if (unsent(c) > MESSAGE_MAX_BYTES)
-    lost(c); // it does not read what it asked for
+    lost(c); // the client is not reading the replies that it has requested
   else if (outlasts_silence(c))
     send_message(c, response_to, OP_MSG, flags, false, body);
   return c->last_id;
@@ -471,7 +472,8 @@ void connection_send_notice(struct connection *c, int32_t response_to, const bso
 
 // --- requests ---
 
-// `whole`: the message's bytes are all there and those of the next one come after it, so the connection can go on.
+// Replies with an error to a bad message. `whole` means that the message has arrived completely, so that the start of
+// the next one is known. Otherwise the connection is closed.
 static void refuse(struct connection *c, int32_t response_to, int32_t opcode, bool whole, const struct error *err) {
   log_warn("NETWORK", whole ? "Bad message" : "Bad message, closing the connection", "remote:s connectionId:l error:e",
            c->remote, (int64_t)c->id, err);
@@ -499,7 +501,8 @@ static void answer(struct connection *c, struct operation *op) {
   struct message m;
   if (!message_parse(op->arena, c->request.data, c->request.len, &m, &err) ||
       (m.opcode == OP_REPLY && !error_set(&err, ERR_ProtocolError, "A reply cannot be answered"))) {
-    // A document nested too deeply is a mistake within one command; anything else says that the client speaks wrongly.
+    // A document that is nested too deeply is an error in one command. Any other error is a violation of the protocol,
+    // which closes the connection.
     bool whole = m.opcode == OP_MSG && err.code == ERR_Overflow && !(m.flags & MSG_MORE_TO_COME);
     refuse(c, m.request_id, m.opcode, whole, &err);
     return;
@@ -602,7 +605,7 @@ static void frame_grew(struct connection *c) {
   struct error err;
   size_t weight = c->large.state == CLAIM_NONE ? frame_weight(&c->frame) : 0;
   if (weight > BUFFERS_SMALL_BYTES && !c->trusted && loop_security(c->server->loop)->access_control) {
-    // strangers must not hold the memory that users wait for
+    // Unauthenticated clients must not hold the memory that authenticated users wait for.
     (void)error_set(&err, ERR_Unauthorized, "A message of %zu bytes requires authentication", weight);
     refuse_frame(c, &err);
     connection_finish(c);
@@ -656,13 +659,14 @@ static void give_early_to_upgrade(struct connection *c) {
 
 // --- input ---
 
-// Whether the next message may be looked at: none runs, and the client takes what it asked for.
+// Returns true if the next message may be parsed, because no request is running and the client is reading its replies.
 static bool takes_requests(const struct connection *c) {
   return !c->op && !c->ending && !c->silenced && !awaits_turn(c) && unsent(c) <= OUTPUT_BYTES;
 }
 
-// Whether a browser is there. Its first bytes, read as the length of a message, are beyond every limit, so no driver is
-// taken for one. They are looked at and left in the socket. (Fewer than four have come: nobody writes so little.)
+// Returns true if the connection begins with an HTTP request. Read as the length of a message, those first bytes exceed
+// every limit, so no driver is mistaken for a browser. The bytes stay in the socket. If fewer than four have arrived,
+// the result is false, because no HTTP client writes so little.
 static bool begins_as_http(const struct connection *c) {
   static const char *const methods[] = {"GET ", "HEAD", "POST", "OPTI"};
   char first[4];
@@ -674,7 +678,8 @@ static bool begins_as_http(const struct connection *c) {
   return false;
 }
 
-// The socket goes on under a descriptor of its own, which closing this one does not end.
+// Hands a duplicate of the socket's descriptor to the HTTP handler, so that closing this connection leaves the socket
+// open.
 static void give_to_http(struct connection *c) {
   uv_os_fd_t fd;
   int own = uv_fileno((const uv_handle_t *)&c->tcp, &fd) == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -686,7 +691,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
   struct connection *c = handle->data;
   size_t room = 0;
   if (!c->began && !c->balanced && c->server->on_http && begins_as_http(c)) {
-    *to = uv_buf_init(NULL, 0); // on_read() hears of it as UV_ENOBUFS, with nothing read
+    *to = uv_buf_init(NULL, 0); // on_read() gets UV_ENOBUFS, and the bytes stay in the socket
     return;
   }
   c->began = true;
@@ -776,7 +781,8 @@ static void read_when_due(struct connection *c) {
     lost(c);
 }
 
-// Whatever is due: the next request, reading, closing. Called after everything that may have changed that.
+// Starts the next request, resumes reading or closes the connection, whichever is due. Call it after every change of
+// state.
 static void proceed(struct connection *c) {
   if (c->closing) return;
   if (!c->op && !c->ending && !c->silenced) {
@@ -787,12 +793,13 @@ static void proceed(struct connection *c) {
   }
   if (c->closing) return;
   read_when_due(c);
-  if (awaits_turn(c)) return; // also when its sender has gone: it may be one that expects no reply
+  // A request that awaits admission runs even if its sender has disconnected, because it may expect no reply.
+  if (awaits_turn(c)) return;
   if (c->silenced && c->has_backlog && c->early.len && !c->ending) return; // its requests run after the repair
   if (!c->op && (c->gone || (c->ending && unsent(c) == 0))) close_socket(c);
 }
 
-// --- memory that others need ---
+// --- the hooks of buffers.h ---
 
 static void on_admitted(struct claim *claim) {
   struct connection *c = claim->owner;

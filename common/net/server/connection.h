@@ -24,14 +24,14 @@ struct server {
   bool (*outlives_client)(void *ctx, const bson_t *command); // NULL if no command does
   void *survivors_ctx;
   bool closing;
-  int32_t closing_code; // what the requests that still run were killed with
-  struct event changed; // a connection has gone
+  int32_t closing_code; // the error code with which the running requests were killed
+  struct event changed; // signalled when a connection has ended
   struct server_traffic traffic;
   struct buffers buffers;
   void (*on_http)(void *ctx, int socket); // NULL: only messages are understood here
   void *http_ctx;
   struct buf out;              // where replies are put together
-  uint8_t scratch[READ_BYTES]; // what is read, between two callbacks that follow each other
+  uint8_t scratch[READ_BYTES]; // the read buffer, which is used only from one on_alloc() to the following on_read()
 };
 
 struct connection {
@@ -45,25 +45,25 @@ struct connection {
   uint8_t uuid[16];                          // identifies a counted connection in the log
   bool counted;                              // it is included in the server's n_from_applications
 
-  struct frame frame;      // the message that is arriving
+  struct frame frame;      // the message that is being received
   struct error *rejection; // the reply to that message if it is being discarded, and otherwise NULL
-  struct buf early;        // what came while a request was running: not looked at yet
+  struct buf early;        // unparsed bytes that arrived while a request was running
   struct buf request;      // the message that is being answered
-  struct operation *op;    // answers it; NULL = idle
+  struct operation *op;    // the operation that runs the request; NULL = idle
   bool expects_reply;      // the running request has been parsed, and its sender waits for a reply
   bool abandoned;          // a disconnect has killed the running request
   size_t departed_bytes;   // the size of the running request if it continues after a disconnect, and otherwise 0
   int32_t last_id;         // requestID of our last message
 
-  struct claim large;  // of the message that arrives or is answered, if it is large
-  struct claim output; // of what waits for the socket
-  size_t queued;       // bytes that ever had to
+  struct claim large;  // the claim for the message that is being received or answered, if it is large
+  struct claim output; // the claim for the unsent output
+  size_t queued;       // the total number of bytes that have been queued for the socket
 
   bool reading;
-  bool direct;  // what is read goes into the frame itself
-  bool began;   // something was read: it speaks the wire protocol
+  bool direct;  // the current read goes directly into the frame
+  bool began;   // bytes have been read, so the connection uses the wire protocol and not HTTP
   bool gone;    // the other side closed, or the socket failed
-  bool ending;  // close when the output is out
+  bool ending;  // close once the output has been sent
   bool closing; // the socket is being closed
   bool closed;
 
@@ -82,8 +82,8 @@ struct connection {
   bool may_be_proxied; // a PROXY header may still arrive
   struct buf opening;  // the first bytes, until that is known
 
-  bool greeted;            // its first bytes have told whether it speaks TLS
-  struct tls_session *tls; // NULL: it does not
+  bool greeted;            // its first bytes have shown whether it uses TLS
+  struct tls_session *tls; // NULL if it does not use TLS
   bool trusted;
   struct login *login;
   void (*free_login)(struct login *login);
@@ -105,7 +105,7 @@ bool connections_exceed_limit(const struct server *s);
 struct connection *connection_new(struct server *s);
 void connection_note_remote(struct connection *c); // Stores the client's address in c->remote.
 void connection_begin(struct connection *c);       // after uv_accept()
-// Closes it as soon as it is idle and its output is out.
+// Closes the connection as soon as it is idle and its output has been sent.
 void connection_finish(struct connection *c);
 // Silences, closes or resumes the connection, as the current client cuts require.
 void connection_apply_client_cuts(struct connection *c);

@@ -74,7 +74,8 @@ bool connection_is_balanced(const struct connection *c) {
 bool connection_addresses(const struct connection *c, struct sockaddr_storage *client,
                           struct sockaddr_storage *server) {
   int client_len = sizeof *client, server_len = sizeof *server;
-  *client = (struct sockaddr_storage){.ss_family = AF_UNSPEC}; // behind a load balancer it is unknown, and in no range
+  // Behind a load balancer, the client's address is unknown, and it matches no address range.
+  *client = (struct sockaddr_storage){.ss_family = AF_UNSPEC};
   return (c->balanced || uv_tcp_getpeername(&c->tcp, (struct sockaddr *)client, &client_len) == 0) &&
          uv_tcp_getsockname(&c->tcp, (struct sockaddr *)server, &server_len) == 0;
 }

@@ -8,7 +8,8 @@
 
 static _Atomic int latest_balance; // for a loop that starts during a cut
 
-// To those who use it this looks as if the other side had closed. A listening socket has no other side.
+// Shuts a connection down, which looks to its owner like a close by the peer. Listening sockets have no peer, so they
+// are skipped.
 static void break_connection(uv_handle_t *handle, void *exempt) {
   struct sockaddr_storage peer;
   int len = sizeof peer;

@@ -1,9 +1,10 @@
-// Takes this process off the network and puts it back, so that people see what a cluster does without it. It goes on
-// running: its connections break, and new ones end at their first request. Control connections (remote/control.h) and
-// the live view's HTTP connections are exempt.
+// Cuts this process off the network and reconnects it, so that users can see how a cluster behaves without it. The
+// process keeps running, but its connections break, and new ones end at their first request. Control connections
+// (remote/control.h) and the live view's HTTP connections are exempt.
 //
-// `shardlet cut` and `join` ask for it by signal. Every loop obeys for its own sockets, and says in loop->cut what holds.
-// Pending signals can be handled in any order, so a loop counts them. A sender must therefore alternate between the two.
+// `shardlet cut` and `join` request this with signals. Each loop applies a cut to its own sockets, and records the
+// state in loop->cut. Pending signals can be handled in any order, so a loop counts them. A sender must therefore
+// alternate between the two.
 #ifndef SHARDLET_NET_CUT_H
 #define SHARDLET_NET_CUT_H
 

@@ -1,4 +1,4 @@
-// Cuts messages out of a byte stream.
+// See frame.h.
 #include "common/net/server/frame.h"
 
 #include <string.h>
@@ -6,9 +6,9 @@
 #include "common/base/memory_shares.h"
 
 enum {
-  SMALL_BYTES = 1000,        // memory for a message whose header comes: enough for most
-  FIRST_BYTES = 64 * 1024,   // the same when its length is known, before more of it came
-  DIRECT_BYTES = 128 * 1024, // so much must be missing for reading into place
+  SMALL_BYTES = 1000,        // the initial capacity when a header arrives, which suffices for most messages
+  FIRST_BYTES = 64 * 1024,   // the initial capacity once the length is known, before more of the message has arrived
+  DIRECT_BYTES = 128 * 1024, // at least this much must be missing for a read directly into the frame
   ADMITTED_BYTES = 1024 * 1024,
 };
 
@@ -79,7 +79,8 @@ struct buf frame_take(struct frame *f) {
 
 uint8_t *frame_room(struct frame *f, size_t *room) {
   if (!f->total || f->discarded || missing(f) < DIRECT_BYTES) return NULL;
-  *room = smaller(missing(f), f->bytes.len + DIRECT_BYTES); // at most doubles
+  // The buffer grows in proportion to the bytes that have arrived.
+  *room = smaller(missing(f), f->bytes.len + DIRECT_BYTES);
   return buf_reserve(&f->bytes, *room);
 }
 

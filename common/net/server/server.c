@@ -28,10 +28,11 @@ struct listener {
   bool balanced;
 };
 
-// The last descriptors are for the daemon's own files and connections. A new one is the lowest number that is free, so
-// a high one says how few are left, whatever has taken the others.
+// Returns true if the connection uses one of the last descriptors, which are reserved for the daemon's own files and
+// connections. A new descriptor is the lowest free number, so a high number shows that few are left, whatever uses the
+// others.
 static bool takes_reserved_descriptor(const struct connection *c) {
-  enum { MOST_RESERVED = 1024, SHARE = 3 }; // one in three of a small limit
+  enum { MOST_RESERVED = 1024, SHARE = 3 }; // a small limit reserves one descriptor in SHARE
   uv_os_fd_t fd;
   struct rlimit files;
   if (uv_fileno((const uv_handle_t *)&c->tcp, &fd) != 0 || getrlimit(RLIMIT_NOFILE, &files) != 0) return false;
@@ -131,14 +132,16 @@ static bool listen_on_name(struct server *s, const char *name, int *port, bool b
   const char *option = balanced ? "loadBalancerPort" : "--port";
   uv_getaddrinfo_t lookup;
   struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-  int rc = uv_getaddrinfo(loop_uv(s->loop), &lookup, NULL, name, NULL, &hints); // waits: before anybody is served
+  // This blocks the thread, which is harmless before any client is served.
+  int rc = uv_getaddrinfo(loop_uv(s->loop), &lookup, NULL, name, NULL, &hints);
   if (rc) return error_set(err, ERR_HostNotFound, "cannot listen on %s: %s", name, uv_strerror(rc));
   size_t listening = 0;
   for (struct addrinfo *a = lookup.addrinfo; a; a = a->ai_next) {
     if (s->n_listeners == MAX_LISTENERS) break;
     int one = listen_on(s, a->ai_addr, port, balanced);
     if (!one) listening++;
-    // A name like "localhost" may have an IPv6 address on a machine without IPv6; a taken port is never passed over.
+    // Skip an address that the machine lacks, because a name like "localhost" may have an IPv6 address on a machine
+    // without IPv6. A port that is in use is always an error.
     if (one && (one != UV_EADDRNOTAVAIL && one != UV_EAFNOSUPPORT)) {
       uv_freeaddrinfo(lookup.addrinfo);
       return listen_error(*port, option, name, one, err);
@@ -157,7 +160,7 @@ void server_stop_accepting(struct server *s) {
   }
 }
 
-// The listeners' handles end in the loop, after which the memory can go.
+// Runs from loop_free(), because the memory can be freed only after the loop has closed the listeners' handles.
 static void free_server(void *arg) {
   struct server *s = arg;
   client_cuts_observe(NULL, NULL);
