@@ -20,7 +20,7 @@ enum compressor compressor_by_name(const char *name) {
   return offered & 1U << c ? c : COMPRESSOR_NONE;
 }
 
-// The expanded length, or SIZE_MAX when the bytes are no data of this compressor or do not fit.
+// Returns the decompressed length, or SIZE_MAX if the data is invalid for this compressor or does not fit.
 static size_t expand(enum compressor c, const uint8_t *data, size_t len, uint8_t *out, size_t room) {
   switch (c) {
   case COMPRESSOR_NONE:

@@ -4,11 +4,12 @@
 
 #include "proto/message.h"
 
-// Expands `len` bytes into exactly `out_len` bytes at `out`. err: ProtocolError when that is not what they expand to.
+// Decompresses `len` bytes into exactly `out_len` bytes at `out`. Fails with ProtocolError if the data is invalid or
+// has another length.
 bool compressor_expand(enum compressor c, const uint8_t *data, size_t len, uint8_t *out, size_t out_len,
                        struct error *err);
 
-// The most that `len` bytes can become; 0 for COMPRESSOR_NONE.
+// Returns the maximum compressed size of `len` bytes, or 0 for COMPRESSOR_NONE.
 size_t compressor_bound(enum compressor c, size_t len);
 // Compresses into `out`, which has room for compressor_bound(). Returns the length, 0 when it failed.
 size_t compressor_pack(enum compressor c, const uint8_t *data, size_t len, uint8_t *out, size_t room);

@@ -43,7 +43,7 @@ static bool take_cstring(struct input *in, const char **out, struct error *err) 
   return true;
 }
 
-// A validated document at in->at.
+// Validates and consumes the document at in->at.
 static bool take_document(struct input *in, const uint8_t **data, size_t *len, struct error *err) {
   if (left(in) < 5) return broken(err, "a document is cut off");
   size_t n = get_u32(in->at);
@@ -62,7 +62,7 @@ static bool take_body(struct input *in, bson_t *body, struct error *err) {
   return bson_init_static(body, data, len) || broken(err, "a document's length is out of bounds");
 }
 
-// The name of an opcode that MongoDB had once.
+// Returns the name of an opcode that MongoDB has removed, or NULL.
 static const char *retired_opcode(int32_t opcode) {
   switch (opcode) {
   case 2001: return "OP_UPDATE";
@@ -140,7 +140,7 @@ static bool parse_sections(struct input *in, struct message *out, struct error *
   return has_body || broken(err, "it has no body");
 }
 
-// `in` is behind the header; `data` is where the message begins, for the checksum.
+// `in` is positioned after the header. `data` is the start of the message, which the checksum needs.
 static bool parse_msg(const uint8_t *data, struct input *in, struct message *out, struct error *err) {
   if (!take_u32(in, &out->flags, err)) return false;
   uint32_t unknown = out->flags & MSG_FLAGS_REQUIRED & ~(uint32_t)MSG_FLAGS_KNOWN;
@@ -161,7 +161,7 @@ static bool parse_query(struct input *in, struct message *out, struct error *err
   in->at += QUERY_FIXED;
   if (!take_body(in, &out->body, err)) return false;
   if (in->at == in->end) return true;
-  const uint8_t *selector; // returnFieldsSelector: without a meaning for commands
+  const uint8_t *selector; // returnFieldsSelector, which commands ignore
   size_t len;
   if (!take_document(in, &selector, &len, err)) return false;
   return in->at == in->end || broken(err, "there is something behind its end");

@@ -1,4 +1,4 @@
-// How every command answers, and how an answer is read.
+// See reply.h.
 #include "proto/reply.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@ void reply_ok(bson_t *reply) {
   BSON_APPEND_DOUBLE(reply, "ok", 1.0);
 }
 
-// Appends the fields of `extra`, but for those that are there already under the same name.
+// Appends the fields of `extra`, except those that `to` already has.
 static void append_extra(bson_t *to, const bson_t *extra) {
   bson_iter_t it;
   if (!extra || !bson_iter_init(&it, extra)) return;
@@ -41,7 +41,7 @@ static bool is_gossip(const char *name) {
                           "$topologyTime");
 }
 
-// What an error says besides its code and text; NULL when nothing.
+// Returns the fields of an error reply other than its code, its message and the gossip, or NULL if there are none.
 static const bson_t *extra_fields(const bson_t *reply, struct arena *a) {
   bson_t *extra = NULL;
   bson_iter_t it;
@@ -56,7 +56,7 @@ static const bson_t *extra_fields(const bson_t *reply, struct arena *a) {
 
 bool reply_check(const bson_t *reply, struct arena *a, struct error *err) {
   if (doc_bool(reply, "ok", false)) return true;
-  // A reply without a code is of the older commands; whoever throws it on says UnknownError.
+  // Older commands reply without a code, and such an error is passed on as UnknownError.
   int32_t code = (int32_t)doc_i64(reply, "code", ERR_UnknownError);
   (void)error_set(err, code ? code : ERR_UnknownError, "%s",
                   doc_str(reply, "errmsg", "the reply has neither ok: 1 nor an errmsg"));
@@ -79,7 +79,7 @@ static bool may_report_error(const bson_t *reply) {
   if (reply->len > SHORT_REPLY_BYTES) return true;
   const char *at = (const char *)bson_get_data(reply), *end = at + reply->len;
   for (; (at = memchr(at, 'E', (size_t)(end - at))); at++)
-    if (!strncmp(at, "Error", strlen("Error"))) return true; // A document ends with a zero byte.
+    if (!strncmp(at, "Error", strlen("Error"))) return true; // strncmp() stops at the document's final zero byte
   return false;
 }
 

@@ -1,4 +1,4 @@
-// Replies: how every command answers.
+// Builds and reads the fields that the replies of all commands share.
 #ifndef SHARDLET_PROTO_REPLY_H
 #define SHARDLET_PROTO_REPLY_H
 
@@ -7,12 +7,13 @@
 #include "common/base/error.h"
 
 void reply_ok(bson_t *reply); // appends ok: 1.0
-// ok: 0.0, errmsg, code, codeName, then err's extra fields. What *reply held before is dropped.
+// Replaces the contents of *reply with ok: 0.0, errmsg, code, codeName and the error's extra fields.
 void reply_error(bson_t *reply, const struct error *err);
-// ok: 0.0 with a text and without a code: how commands of the older style complain. Returns true, as their handlers do.
+// Reports ok: 0.0 with a message but no code, as MongoDB's older commands do. Returns true, so that a handler can
+// return its result.
 bool reply_errmsg_only(bson_t *reply, const char *text);
-// Reads a reply: true when ok is 1; else fills err with code, message and extra (all fields but ok/errmsg/code/codeName
-// and gossip; allocated from a).
+// Returns true if the reply has ok: 1. Otherwise fills `err` with its code, message and extra fields, which are
+// allocated from `a`. The extra fields are all except ok, errmsg, code, codeName and the gossip fields.
 bool reply_check(const bson_t *reply, struct arena *a, struct error *err);
 // Returns the code of a reply's first write error, or else of its write concern error, or else 0. The results of a bulkWrite
 // are in a cursor, and a failed statement beyond its first batch gives OperationFailed.

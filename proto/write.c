@@ -21,14 +21,14 @@ static void end_message(struct buf *to, size_t start) {
   put_u32(to->data + start, (uint32_t)(to->len - start));
 }
 
-// Two documents as one: the fields of `body`, then those of `more` (NULL: none).
+// Appends one document with the fields of `body`, followed by those of `more`, which may be NULL.
 static void add_joined(struct buf *to, const bson_t *body, const bson_t *more) {
   const uint8_t *first = bson_get_data(body);
   if (!more) {
     buf_add(to, first, body->len);
     return;
   }
-  buf_add_u32le(to, body->len + more->len - 5); // one length and one closing zero less
+  buf_add_u32le(to, body->len + more->len - 5); // the result has only one length field and one terminating zero
   buf_add(to, first + 4, body->len - 5);
   buf_add(to, bson_get_data(more) + 4, more->len - 4);
 }
@@ -87,10 +87,10 @@ static bool is_handshake(const uint8_t *message, size_t len) {
   static const char *const names[] = {"hello",        "isMaster", "ismaster",   "saslStart",  "saslContinue",
                                       "authenticate", "getnonce", "createUser", "updateUser", "copydbSaslStart"};
   if (get_i32(message + 12) != OP_MSG || len < MESSAGE_HEADER_BYTES + 11 || message[MESSAGE_HEADER_BYTES + 4] != 0) {
-    return true; // an OP_QUERY or OP_REPLY is one; anything unusual stays plain too
+    return true; // OP_QUERY and OP_REPLY are used for handshakes, and an unusual OP_MSG also stays uncompressed.
   }
-  const char *first =
-      (const char *)message + MESSAGE_HEADER_BYTES + 10; // flags, kind, length, type: the first field's name
+  // The first field's name, after the flags, section kind, length and type.
+  const char *first = (const char *)message + MESSAGE_HEADER_BYTES + 10;
   size_t room = len - MESSAGE_HEADER_BYTES - 10;
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
     size_t n = strlen(names[i]) + 1;

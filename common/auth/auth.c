@@ -1,4 +1,4 @@
-// The guard at a daemon's door. See auth.h.
+// Authenticates and authorizes each request before it runs. See auth.h.
 #include "common/auth/auth.h"
 
 #include <stdlib.h>
@@ -14,14 +14,15 @@
 #include "common/bson/doc.h"
 #include "common/service/profiling/client.h"
 
-// A copy: the cache's user is gone at the next yield.
+// Copies the roles into the request, because the cached user is valid only until the next yield.
 static void note_roles(struct request *r, const bson_t *roles) {
   struct arena *a = r->op->arena;
   r->user = user_new(a, *r->user, arena_memdup(a, bson_get_data(roles), roles->len), roles->len);
 }
 
-// A client passes on the latest time that it has heard, and could make one up: that of a stranger is not believed, nor
-// one from the future. It is overwritten in the message, which is this request's own.
+// A client passes on the latest cluster time that it has seen, and it could forge one. The time is therefore ignored if
+// the client is unauthenticated or if it lies too far in the future. It is overwritten in the message, which belongs to
+// this request.
 static void doubt_cluster_time(const struct request *r, bool known) {
   bson_t gossip;
   bson_iter_t it;
@@ -32,10 +33,10 @@ static void doubt_cluster_time(const struct request *r, bool known) {
     bson_iter_overwrite_timestamp(&it, 0, 0);
 }
 
-// --- strangers ---
+// --- unauthenticated clients ---
 
-// The localhost exception: while there is nobody who could log in, the cluster can be put together and get its first
-// user.
+// Applies the localhost exception. While no user or role exists, a local client may set up the cluster and create its
+// first user.
 static bool admit_first_steps(struct check *c, const struct rule *rule) {
   struct auth *a = auth_of(c->r);
   struct privileges *p = privileges_new(c->arena);
@@ -64,7 +65,7 @@ static bool admit_on_arbiter(const struct request *r) {
 
 static bool admit_stranger(struct check *c, const struct rule *rule) {
   struct request *r = c->r;
-  r->has_lsid = r->has_txn_number = false; // sessions are users'
+  r->has_lsid = r->has_txn_number = false; // only an authenticated user can have a session
   if (rule && !r->autocommit_given &&
       (rule->scope == OPEN || admit_on_arbiter(r) || (rule->first_step && admit_first_steps(c, rule))))
     return true;
@@ -112,7 +113,8 @@ static bool check_user_remains(struct request *r, struct error *err) {
          (user || error_set(err, ERR_Unauthorized, "Command %s requires authentication", r->command->name));
 }
 
-// A cursor without a claim is no user's: so are those that a pipeline reads other collections with.
+// Stores the command's claim in a cursor that it has opened. A cursor without a claim belongs to no user, which is the
+// case for the cursors with which a pipeline reads other collections.
 static bool answered(struct request *r, bson_t *reply, struct error *err) {
   const struct auth_hooks *hooks = &auth_of(r)->hooks;
   const struct login *l = connection_login(r->conn);

@@ -25,7 +25,7 @@
 
 enum { MOST_GRANTS = 9 };
 
-// Lists are words with spaces between. In a resource '@' stands for the role's database.
+// The lists are separated by spaces. In a resource, '@' stands for the role's database.
 static const struct builtin {
   const char *name;
   bool everywhere;

@@ -1,4 +1,4 @@
-// The roles that are always there, with MongoDB 8.0's privileges: some in every database, most in admin only.
+// The built-in roles, with MongoDB 8.0's privileges. Some exist in every database, but most exist only in `admin`.
 #ifndef SHARDLET_AUTH_BUILTIN_ROLES_H
 #define SHARDLET_AUTH_BUILTIN_ROLES_H
 
@@ -6,7 +6,8 @@
 #include "common/auth/privileges.h"
 
 bool builtin_role_exists(const char *id);
-void builtin_role_grant(struct arena *a, const char *id, struct privileges *to); // nothing when there is no such role
+// Grants nothing if there is no such role.
+void builtin_role_grant(struct arena *a, const char *id, struct privileges *to);
 void builtin_roles_of(const char *db, struct names *out);
 
 #endif

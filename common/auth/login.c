@@ -1,6 +1,6 @@
 // Logging in and out: SCRAM, and X.509 by the certificate of the TLS handshake.
 //
-// A client is told that it failed; only the log says why.
+// A client learns only that its authentication has failed. The reason appears only in the server log.
 #include "common/auth/login.h"
 
 #include <stdlib.h>
@@ -94,7 +94,7 @@ static void succeed(struct request *r) {
   end_conversation(l);
 }
 
-// The user's own restrictions, and those of each role.
+// Returns true if the connection meets the user's own authenticationRestrictions and those of each of its roles.
 static bool may_come_this_way(const struct request *r, const bson_t *user) {
   struct sockaddr_storage client, server;
   bson_t list, inherited;
@@ -107,7 +107,7 @@ static bool may_come_this_way(const struct request *r, const bson_t *user) {
   return true;
 }
 
-// *credentials: valid until the next yield. false: the conversation is over.
+// Looks up the user, and sets *credentials, which is valid until the next yield. A failure ends the conversation.
 static bool look_up(struct request *r, struct conversation *c, bson_t *credentials, struct error *err) {
   const char *id = arena_printf(r->op->arena, "%s.%s", c->db, c->user);
   const struct user *user = NULL;
@@ -210,7 +210,9 @@ static bool authenticate_run(struct request *r, bson_t *reply, struct error *err
   return by_certificate(r, r->sent, r->db, reply, err);
 }
 
-// --- within the handshake: what fails is left out, and the client goes the long way ---
+// --- speculative authentication in the handshake ---
+//
+// A failure is omitted from the reply, and the client then authenticates with separate commands.
 
 static void append_enabled(struct request *r, const bson_t *mechanisms, bson_t *reply) {
   struct bson_array enabled = {.bson = arena_bson(r->op->arena)};
@@ -244,7 +246,7 @@ void login_answer_hello(struct request *r, bson_t *reply) {
   append_mechanisms(r, doc_str(r->body, "saslSupportedMechs", ""), reply);
 }
 
-// --- afterwards ---
+// --- after authentication ---
 
 static bool logout_run(struct request *r, bson_t *reply, struct error *err) {
   struct login *l = login_of(r);
@@ -286,7 +288,7 @@ static bool invalidate_run(struct request *r, bson_t *reply, struct error *err) 
 
 enum { ALWAYS = CMD_ANY_STATE | CMD_READ, LOGS_IN = ALWAYS | CMD_SECRET | CMD_OP_QUERY };
 
-// All are about the connection: no daemon gives them to itself.
+// All these commands concern the client's connection, so a daemon never dispatches them to itself.
 const struct command login_commands[] = {
     {"saslStart", NULL, LOGS_IN, sasl_start_run, "Starts authentication with a password."},
     {"saslContinue", NULL, LOGS_IN, sasl_continue_run, "Continues authentication with a password."},

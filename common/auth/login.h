@@ -1,4 +1,4 @@
-// Who is at the other end of a connection. Internal to common/auth.
+// Tracks which user has authenticated on a connection. Internal to common/auth.
 #ifndef SHARDLET_AUTH_LOGIN_H
 #define SHARDLET_AUTH_LOGIN_H
 
@@ -6,15 +6,15 @@
 #include "common/net/security/security.h"
 
 struct auth {
-  struct guard guard; // first: a request's guard is its auth
+  struct guard guard; // must be first, so that a request's guard can be cast to its auth
   struct auth_hooks hooks;
   const struct security *security;
   struct user_cache *users;
   struct map *rules;
   int64_t schema_version;     // a parameter that mongodump asks for
-  bool localhost_exception;   // the parameter
+  bool localhost_exception;   // the parameter enableLocalhostAuthBypass
   struct name_set mechanisms; // the parameter authenticationMechanisms
-  bool knows_somebody;        // once it was so, the exception is over for this process
+  bool knows_somebody;        // a user or role has existed, which ends the localhost exception for this process
 };
 
 static inline struct auth *auth_of(const struct request *r) {
@@ -22,16 +22,17 @@ static inline struct auth *auth_of(const struct request *r) {
 }
 
 struct login {
-  char *id;    // NULL: nobody yet
-  bool member; // of the cluster: it has proved the key
+  char *id;    // the authenticated user's id; NULL = none
+  bool member; // the client is a daemon that has proved that it has the cluster's key
   uint8_t identity[16];
-  struct conversation *conversation; // that is under way
-  const bson_t *claim;               // of the running command, for the cursor that it may leave
+  struct conversation *conversation; // the authentication in progress
+  const bson_t *claim;               // the running command's claim, for a cursor that it may open
 };
 
-// The connection's user as user_cache_get() gives it. NULL for a stranger, a member, and one who was dropped since.
+// Sets *user to the connection's user, as user_cache_get() does. It is NULL for an unauthenticated client, for a
+// daemon, and for a user that has been dropped since it logged in.
 bool login_user(struct request *r, const struct user **user, struct error *err);
-// Adds what a hello asks about logging in: saslSupportedMechs, speculativeAuthenticate. May yield.
+// Answers the saslSupportedMechs and speculativeAuthenticate fields of a hello. May yield.
 void login_answer_hello(struct request *r, bson_t *reply);
 
 #endif

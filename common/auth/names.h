@@ -4,16 +4,16 @@
 
 #include "common/base/error.h"
 
-#define EXTERNAL_DB "$external" // of users who are known by a certificate
+#define EXTERNAL_DB "$external" // the database of the users that authenticate with a certificate
 
 enum { LONGEST_NAME = 4096, MOST_NAMES = 10000 /* in one list */, AUTH_SCHEMA_VERSION = 5 };
 
 const char *id_name(const char *id);
 bool id_is_of(const char *id, const char *db);
-// The fields {user: name, db} or {role: name, db}: kind is "user" or "role", here and below.
+// Appends the fields {user: name, db} or {role: name, db}. In this header, `kind` is always "user" or "role".
 void id_append(const char *id, const char *kind, bson_t *doc);
 
-// A set of ids in the order of their coming. All zero at first, but for the arena.
+// A set of ids in the order of insertion. Initialize it with zeros and an arena.
 struct names {
   struct arena *arena;
   const char **ids;
@@ -21,13 +21,13 @@ struct names {
   struct map *seen;
 };
 
-void names_add(struct names *s, const char *id); // borrows it
+void names_add(struct names *s, const char *id); // Borrows `id`.
 bool names_have(const struct names *s, const char *id);
-// Adds what doc's field names, if it is there: "name" in db, {kind: "name", db: "other"}, or an array of such.
-// err: BadValue.
+// Adds the ids in the document's field, if it exists. The value is a "name" in `db`, a document {<kind>: "name", db:
+// "other"}, or an array of these. Fails with BadValue.
 bool names_parse(struct names *s, const bson_t *doc, const char *field, const char *kind, const char *db,
                  struct error *err);
-// An array of {role, db}, of those that are not in `without` (may be NULL).
+// Appends the ids as an array of {role, db}, except for those in `without`, which may be NULL.
 void names_append_roles(const struct names *s, const struct names *without, bson_t *doc, const char *field);
 
 #endif

@@ -74,7 +74,8 @@ void privileges_revoke(struct privileges *p, const struct privileges *those) {
     struct privilege *one = map_gets(p->by_resource, those->all[i]->resource);
     const bool *gone = those->all[i]->actions;
     if (!one) continue;
-    if (one->actions[p->any_action]) memset(one->actions, true, ACTIONS); // from now on: all but those
+    // expand anyAction to all actions, so that single ones can be removed.
+    if (one->actions[p->any_action]) memset(one->actions, true, ACTIONS);
     one->actions[p->any_action] = false;
     for (size_t k = 0; k < ACTIONS; k++) one->actions[k] = one->actions[k] && !gone[k] && !gone[p->any_action];
   }
@@ -84,7 +85,7 @@ const char *privileges_resource(const struct privileges *p, size_t i) {
   return i < p->n ? p->all[i]->resource : NULL;
 }
 
-// --- asking ---
+// --- checks ---
 
 bool resource_is_ordinary(const char *resource) {
   return strncmp(strchr(resource, '.'), ".system.", 8) != 0 && strncmp(resource, "local.replset.", 14) != 0;
@@ -95,7 +96,7 @@ const char *resource_database(struct arena *a, const char *resource) {
   return dot && dot > resource ? arena_strndup(a, resource, (size_t)(dot - resource) + 1) : NULL;
 }
 
-// The privileges whose resources take this one in; the other places stay NULL.
+// Finds the privileges whose resources include this resource. The unused elements of `out` stay NULL.
 static void find_covering(const struct privileges *p, const char *resource, const struct privilege *out[COVERING]) {
   const char *dot = strchr(resource, '.');
   out[0] = map_gets(p->by_resource, resource);

@@ -74,7 +74,8 @@ static bool field_met(const bson_t *doc, const char *field, const struct sockadd
 
 bool restrictions_met(const bson_t *list, const struct sockaddr_storage *client,
                       const struct sockaddr_storage *server) {
-  if (!restrictions_check(list, NULL)) return false; // somebody wrote it into the collection
+  // A malformed list can come from a direct write to the collection, and it is never met.
+  if (!restrictions_check(list, NULL)) return false;
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     const bson_t *doc = ITER_DOC(&it);
     if (field_met(doc, "clientSource", client) && field_met(doc, "serverAddress", server)) return true;

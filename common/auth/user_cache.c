@@ -11,15 +11,15 @@
 
 enum {
   FRESH_MS = 1000,
-  PATIENCE_MS = 2000, // for an answer, when there is an older one
-  REST_MS = 10000,    // after none came: config servers that are away must not hold up every command
+  PATIENCE_MS = 2000, // the limit for a lookup if an older result is cached
+  REST_MS = 10000,    // the pause after a failed lookup, so that unreachable config servers do not delay every command
 };
 
-// There is one for each user that was ever found; strangers' guesses leave none.
+// Each user that was ever found has an entry. Names that unauthenticated clients guess do not create any.
 struct entry {
   struct arena *arena; // NULL: the user was dropped
   struct user user;
-  uint64_t question; // that this answers
+  uint64_t question; // the number of the lookup that this result comes from
   int64_t asked_ms, rests_until_ms;
   size_t asking;
 };
@@ -27,8 +27,8 @@ struct entry {
 struct user_cache {
   const struct auth_hooks *hooks;
   struct map *entries;
-  uint64_t questions;  // asked so far
-  uint64_t valid_from; // answers to earlier ones are known to be outdated
+  uint64_t questions;  // the number of lookups so far
+  uint64_t valid_from; // the results of lookups with a lower number are known to be outdated
 };
 
 struct user_cache *user_cache_new(const struct auth_hooks *hooks) {
@@ -62,7 +62,7 @@ static const bson_t *roles_variable(struct arena *a, const bson_t *user) {
   return all;
 }
 
-// Incomplete if the operation ends meanwhile.
+// Parses a user's document. The result is incomplete if the operation is interrupted.
 static struct user read_user(struct operation *op, struct arena *a, const char *id, const bson_t *doc) {
   struct user user = {.id = arena_strdup(a, id),
                       .doc = doc_copy(a, doc),
@@ -78,7 +78,7 @@ static struct user read_user(struct operation *op, struct arena *a, const char *
 }
 
 static bool ask(struct operation *op, struct user_cache *c, const char *id, struct error *err) {
-  fiber_end_probe(op->loop); // the user is stored data
+  fiber_end_probe(op->loop); // a lookup reads stored data, which a probe must not do
   uint64_t question = ++c->questions;
   int64_t now = loop_now_ms(op->loop);
   const bson_t *doc;
@@ -90,7 +90,7 @@ static bool ask(struct operation *op, struct user_cache *c, const char *id, stru
   if (!op_check(op, err)) return false;
   e = map_gets(c->entries, id);
   if (!e && doc) (void)map_puts(c->entries, id, e = object_new(sizeof *e));
-  if (!e || e->question > question) return true; // answers may overtake each other
+  if (!e || e->question > question) return true; // a later lookup may have finished first
   if (!same) {
     arena_free(e->arena);
     e->arena = fresh;
@@ -106,18 +106,20 @@ static bool ask(struct operation *op, struct user_cache *c, const char *id, stru
 static bool ask_again(struct operation *op, struct user_cache *c, struct entry *e, const char *id, struct error *err) {
   int64_t deadline_ms = op->deadline_ms;
   int32_t deadline_code = op->deadline_code;
-  if (c->hooks->routes) op_deadline_in(op, PATIENCE_MS, ERR_ExceededTimeLimit); // a member waits for nobody
+  // Only a router needs a limit, because a member reads its own data.
+  if (c->hooks->routes) op_deadline_in(op, PATIENCE_MS, ERR_ExceededTimeLimit);
   e->asking++;
   bool answered = ask(op, c, id, err);
   e->asking--;
   op->deadline_ms = deadline_ms;
   op->deadline_code = deadline_code;
-  if (!op_check(op, err)) return false; // a client that hangs up earns no rest
+  if (!op_check(op, err)) return false; // an interruption, such as a disconnect, must not start the pause of REST_MS
   if (!answered) e->rests_until_ms = loop_now_ms(op->loop) + REST_MS;
   return true;
 }
 
-// Of a busy user's commands one asks, and the others go on meanwhile.
+// Returns true if the entry should be refreshed. While one command refreshes it, the user's other commands continue
+// with the cached result.
 static bool is_due(const struct entry *e, bool fresh, int64_t now) {
   int64_t grace = e->asking ? PATIENCE_MS : 0;
   return now >= e->rests_until_ms + grace && (fresh || now >= e->asked_ms + FRESH_MS + grace);

@@ -1,4 +1,4 @@
-// The users that a daemon has met, with what they may do.
+// A daemon's cache of the users that it has looked up, with their privileges.
 #ifndef SHARDLET_AUTH_USER_CACHE_H
 #define SHARDLET_AUTH_USER_CACHE_H
 
@@ -7,7 +7,7 @@
 
 struct user {
   const char *id;
-  uint8_t identity[16]; // another one for a user who is dropped and made again
+  uint8_t identity[16]; // changes if the user is dropped and created again
   const bson_t *doc;    // see auth_hooks.find_user
   const bson_t *roles;  // $$USER_ROLES
   struct privileges *privileges;
@@ -15,12 +15,12 @@ struct user {
 
 struct user_cache;
 
-struct user_cache *user_cache_new(const struct auth_hooks *hooks); // borrows them
+struct user_cache *user_cache_new(const struct auth_hooks *hooks); // Borrows the hooks.
 void user_cache_free(struct user_cache *c);
 void user_cache_invalidate(struct user_cache *c);
 
-// As of a second ago at most, or with `fresh` as of now; while that cannot be found out, as last known. *user is valid
-// until the next yield; NULL: there is none.
+// Looks up a user. The result is at most a second old, or current if `fresh` is set. While the lookup fails, the last
+// known state is used. *user is NULL if there is no such user, and it is valid until the next yield.
 bool user_cache_get(struct operation *op, struct user_cache *c, const char *id, bool fresh, const struct user **user,
                     struct error *err);
 

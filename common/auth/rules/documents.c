@@ -1,4 +1,4 @@
-// Rules of the commands that write documents, or make and change collections.
+// The rules for the commands that write documents, or that create and change collections.
 #include <string.h>
 
 #include "common/auth/rules/rules.h"
@@ -6,7 +6,7 @@
 
 // --- writes ---
 
-// Any `upsert` counts, should there be several.
+// Returns true if any `upsert` field is true, because the statement may have several.
 static bool upserts(const bson_t *statement) {
   bson_iter_t it;
   for (bson_iter_init(&it, statement); bson_iter_find(&it, "upsert");)
@@ -14,7 +14,7 @@ static bool upserts(const bson_t *statement) {
   return false;
 }
 
-// Of c->body, which may be an explained command.
+// Reads the documents of a field of c->body, which may be an explained command.
 static bool documents_of(struct check *c, const char *field, struct documents *out) {
   struct request holder = {.name = doc_first_key(c->body), .message = c->r->message, .body = c->body};
   return request_documents(&holder, field, out, c->err);
@@ -43,7 +43,7 @@ bool check_find_and_modify(struct check *c) {
 
 enum { INSERTS = 1, UPDATES = 2, REMOVES = 4 };
 
-// Notes for each namespace what is done to it.
+// Records which kinds of write the operations perform on each namespace.
 static bool note_bulk_ops(struct check *c, uint8_t *kinds, size_t n) {
   struct documents ops;
   bson_t op;
@@ -96,7 +96,8 @@ bool check_file_md5(struct check *c) {
 
 // --- collections ---
 
-// Nobody comes to read through a view what they cannot read without it.
+// A user who may read the view must also be allowed to read its sources. Otherwise, defining a view would give access
+// to data that the user cannot read.
 bool check_view(struct check *c) {
   bool source = doc_has(c->body, "viewOn"), stages = doc_has(c->body, "pipeline");
   if (source != stages && !strcmp(doc_first_key(c->body), "collMod"))
@@ -107,7 +108,8 @@ bool check_view(struct check *c) {
 
 bool check_create(struct check *c) {
   if (doc_bool(c->body, "capped", false) && !need(c, c->resource, "convertToCapped")) return false;
-  if (!doc_has(c->body, "viewOn") && may(c, c->resource, "insert")) return true; // which would make it as well
+  // An insert would create the collection too.
+  if (!doc_has(c->body, "viewOn") && may(c, c->resource, "insert")) return true;
   return need(c, c->resource, "createCollection") && check_view(c);
 }
 

@@ -1,4 +1,5 @@
-// Rules about what is a user's own: cursors, sessions, operations, and their part of the lists of what there is.
+// The rules for the objects that a user owns (cursors, sessions and operations), and for limiting the lists of
+// databases and collections to those that the user may access.
 #include <openssl/sha.h>
 #include <string.h>
 
@@ -23,17 +24,19 @@ static const bson_t **claim_of(const struct check *c, const bson_iter_t *id) {
   return c->hooks->cursor_claim(c->hooks->daemon, iter_i64(id), &unused);
 }
 
-// What it took to open the cursor is asked again: a change stream ends for who has lost the role.
+// Checks again the privileges that opening the cursor required, so that a change stream ends if its user loses the
+// role.
 bool check_get_more(struct check *c) {
   const bson_t **claim = claim_of(c, &c->r->first);
-  if (!claim) return true; // for the handler to say
+  if (!claim) return true; // the handler reports the missing cursor
   if (!is_own(c, *claim)) return refuse(c, "the cursor is another user's");
   for (bson_iter_t it = doc_iter(*claim); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && !need(c, bson_iter_key(&it), bson_iter_utf8(&it, NULL))) return false;
   return true;
 }
 
-// By what the cursor reads, not by the collection that the command says it does.
+// Returns true if the user may kill the cursor. The check uses the resource that the cursor reads, and not the
+// collection that the command names.
 static bool may_kill(const struct check *c, const bson_t *claim) {
   bson_iter_t it;
   if (is_own(c, claim) || may(c, RESOURCE_CLUSTER, "killAnyCursor")) return true;
@@ -53,15 +56,16 @@ bool check_kill_cursors(struct check *c) {
 
 // --- sessions ---
 
-// Invariant: within the cluster a session's id begins with these bytes of its user's identity; the rest is a hash of
-// the id that the client chose. So nobody can name another's session, transaction or retryable write, on any daemon and
-// after any restart, and nothing behind this door has to know of users.
+// Invariant: within the cluster, a session id begins with this many bytes of its user's identity. The rest is a hash of
+// that identity and of the id that the client chose. No user can therefore name another user's session, transaction or
+// retryable write, on any daemon or after any restart, and the code behind authorization need not know about users.
 enum { OWNER_BYTES = 6 };
 
 void own_session(const struct check *c, const bson_t *lsid) {
   uint8_t both[32], digest[SHA256_DIGEST_LENGTH];
   bson_value_t id;
-  if (!doc_uuid(lsid, "id", both) || !doc_value(lsid, "id", &id)) return; // refused by whoever reads it
+  // The code that parses the id rejects it later.
+  if (!doc_uuid(lsid, "id", both) || !doc_value(lsid, "id", &id)) return;
   memcpy(both + 16, c->user->identity, 16);
   memcpy(id.value.v_binary.data, SHA256(both, sizeof both, digest), 16);
   memcpy(id.value.v_binary.data, c->user->identity, OWNER_BYTES);
@@ -79,12 +83,12 @@ const bson_t *own_sessions_filter(struct check *c, const char *path) {
   return filter;
 }
 
-// A session is named by the client's id for it, or as currentOp shows it.
+// A session may be named by the id that the client chose, or by the rewritten id that currentOp shows.
 bool check_sessions(struct check *c) {
   bool any = !strcmp(c->r->name, "killSessions") && may(c, RESOURCE_CLUSTER, "killAnySession");
   struct bson_array named = {.bson = arena_bson(c->arena)};
   uint8_t id[16];
-  if (!BSON_ITER_HOLDS_ARRAY(&c->r->first)) return true; // for the handler to refuse
+  if (!BSON_ITER_HOLDS_ARRAY(&c->r->first)) return true; // the handler rejects it
   for (bson_iter_t it = iter_children(&c->r->first); bson_iter_next(&it);) {
     if (named.n > MESSAGE_MAX_STATEMENTS)
       return error_set(c->err, ERR_InvalidLength, "Too many sessions are named at once");
@@ -106,7 +110,8 @@ bool check_kill_all_sessions(struct check *c) {
 
 // --- operations ---
 
-// Puts a filter before those of an $and: so the user's own sees nothing else, and cannot tell of it by an error.
+// Returns the clauses of an $and, with the restricting filter first. The user's own filter then never sees other rows,
+// so it cannot reveal them through an error.
 static bson_t *both(struct check *c, const bson_t *first, const bson_t *second) {
   bson_t *list = arena_bson(c->arena);
   BSON_APPEND_DOCUMENT(list, "0", first);
@@ -144,7 +149,7 @@ bool check_kill_op(struct check *c) {
 
 // --- lists ---
 
-// Lets the command list these names only, and with `pattern` (may be NULL) those that match it.
+// Restricts the command's list to these names, and to the names that match `pattern` if that is not NULL.
 static void narrow_list(struct check *c, const struct names *names, const char *pattern) {
   bson_t *filter = arena_bson(c->arena), given;
   struct bson_array list = {.bson = arena_bson(c->arena)};
@@ -166,7 +171,7 @@ bool check_list_databases(struct check *c) {
     else if (resource_database(c->arena, resource))
       names_add(&names, namespace_database(c->arena, resource));
     else if (strcmp(resource, RESOURCE_CLUSTER) != 0)
-      return true; // something in every database
+      return true; // this privilege applies to every database, so all are listed
   }
   narrow_list(c, &names, pattern);
   return true;

@@ -1,4 +1,5 @@
-// What the stages of a pipeline ask of their user. One that is not listed here is for the cluster's members only.
+// The privileges that the stages of a pipeline require. Only the cluster's daemons may use a stage that is not listed
+// here.
 #include <string.h>
 
 #include "common/auth/rules/rules.h"
@@ -6,9 +7,9 @@
 #include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline.h"
 
-// A stage at its place.
+// A stage and its context in the pipeline.
 struct step {
-  bson_t stage, spec; // {$name: spec}; a spec that is no document is empty here
+  bson_t stage, spec; // {$name: spec}; `spec` is empty here if it is not a document
   const char *name;
   const char *source; // the pipeline's collection, or its database
   bool leads;         // the first stage of the request itself, whose results can be narrowed to the user's own
@@ -34,7 +35,7 @@ static bool check_facet(struct check *c, const struct step *s) {
   return true;
 }
 
-// Of a field that is "collection" or {db, coll}.
+// Returns the resource that a field names as "collection" or as {db, coll}.
 static const char *named_collection(struct check *c, const bson_t *doc, const char *field) {
   bson_t names;
   if (!doc_doc(doc, field, &names)) return collection_resource(c, c->r->db, name_in(c, doc, field, NULL));
@@ -67,7 +68,7 @@ static bool check_catalog(struct check *c, const struct step *s) {
   return need(c, namespace_resource(c, c->r->db), "listCollections");
 }
 
-// Puts a $match behind the request's first stage.
+// Inserts a $match after the request's first stage.
 static bool narrow(struct check *c, const bson_t *filter) {
   bson_t stages;
   struct bson_array narrowed = {.bson = arena_bson(c->arena)};
@@ -105,8 +106,8 @@ static bool check_listed_sessions(struct check *c, const struct step *s) {
 static const struct stage_rule {
   const char *name;
   bool (*check)(struct check *c, const struct step *s);
-  const char *on_source, *on_cluster; // actions
-  bool describes;                     // its collection, and reads none of its documents
+  const char *on_source, *on_cluster; // the actions required on the source and on the cluster
+  bool describes;                     // it describes its collection without reading the documents
 } rules[] = {
     {"$lookup", check_lookup},
     {"$graphLookup", check_lookup},
@@ -130,7 +131,7 @@ static const struct stage_rule {
     {0},
 };
 
-// Those that see nothing but their input.
+// The stages that read only their input, and therefore need no privilege of their own.
 static const char *const plain_stages[] = {"$match",
                                            "$project",
                                            "$group",
@@ -194,14 +195,14 @@ static bool check_stages(struct check *c, const bson_t *stages, const char *sour
   return true;
 }
 
-// from: the field with the collection's name; NULL: the pipeline has none.
+// `from` is the field of `spec` that names the collection, or NULL if the pipeline has no collection.
 static bool check_pipeline(struct check *c, const bson_t *spec, const char *from, bool outermost) {
   const char *db = c->r->db;
   const char *source = from ? collection_resource(c, db, name_in(c, spec, from, NULL)) : namespace_resource(c, db);
   bson_t stages, first;
   if (!source) return false;
   if (!doc_doc(spec, "pipeline", &stages)) bson_init(&stages);
-  // A $lookup may put stages of its own in front.
+  // Only the outermost pipeline can do without `find`, because a $lookup may put its own stages before a sub-pipeline.
   bool describes =
       outermost && doc_doc(&stages, doc_first_key(&stages), &first) && rule_of_stage(doc_first_key(&first))->describes;
   return (!from || describes || need(c, source, "find")) && check_stages(c, &stages, source, outermost);

@@ -30,8 +30,8 @@ const struct rule *rule_of(const struct map *rules, const struct command *comman
   return map_gets(rules, command->name);
 }
 
-// Handlers trust these. A command with a version is not even held to its known fields, and shardCollection passes on
-// what it does not know.
+// Returns true for a field that only daemons may send, because handlers trust these fields. For example, a command with
+// a version is not checked for unknown fields, and shardCollection forwards the fields that it does not know.
 static bool is_internal_field(const char *name) {
   static const char *const names[] = {"shardVersion",
                                       "databaseVersion",
@@ -87,7 +87,7 @@ bool rule_check(struct check *c, const struct rule *rule) {
   return (!*actions || need(c, c->resource, actions)) && (!rule->more || rule->more(c));
 }
 
-// As much as the command itself takes.
+// Requires the same privileges as the explained command.
 static bool check_explain(struct check *c) {
   const bson_t *command = ITER_DOC(&c->r->first);
   const struct rule *rule = map_gets(c->rules, command_definition_of(doc_first_key(command))->name);

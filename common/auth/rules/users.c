@@ -1,11 +1,13 @@
-// Rules of the commands about users and roles: nobody hands out what lies outside the databases that they look after.
+// The rules for the commands that manage users and roles. An administrator can grant only the roles and privileges of
+// the databases that they administer.
 #include <string.h>
 
 #include "common/auth/names.h"
 #include "common/auth/rules/rules.h"
 #include "common/bson/doc.h"
 
-// The action on the database of each of the command's roles and privileges; on admin for what lies in several.
+// Requires the action on the database of each role and privilege in the command. A privilege that spans several
+// databases requires it on `admin`.
 static bool need_for_each(struct check *c, const char *action) {
   struct names roles = {.arena = c->arena};
   bson_t resource;
@@ -29,7 +31,7 @@ bool check_revokes(struct check *c) {
   return need_for_each(c, "revokeRole");
 }
 
-// What is replaced may be of any database.
+// Requires revokeRole on all databases, because the replaced roles and privileges may belong to any of them.
 bool check_update_role(struct check *c) {
   return need(c, RESOURCE_DATABASES, "revokeRole") && check_grants(c);
 }
