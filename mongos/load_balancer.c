@@ -6,7 +6,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/transactions/transactions.h"
 
-enum { LOAD_BALANCER_SUPPORT_MISMATCH = 354 }; // an error code
+enum { LOAD_BALANCER_SUPPORT_MISMATCH = 354 }; // the error code LoadBalancerSupportMismatch
 
 static void connection_closed(void *router, uint64_t connection) {
   struct router *rt = router;

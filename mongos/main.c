@@ -99,7 +99,7 @@ static const struct command *const command_tables[] = {
     NULL,
 };
 
-// --- gossip and the end of every reply ---
+// --- Gossiping the cluster time, and completing each reply ---
 
 static void gossip_incoming(void *ctx, const bson_t *reply) {
   cluster_clock_read(&((struct router *)ctx)->clock, reply);
@@ -144,7 +144,8 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
          rt->hooks->admit(r, err);
 }
 
-// Whether a driver may send the same write again: under its txnNumber every shard executes it once.
+// Returns true if the reply needs the label RetryableWriteError. A driver may safely send such a write again, because
+// every shard executes it only once for its txnNumber.
 static bool retry_helps(const struct request *r, const bson_t *reply, const struct error *err) {
   bson_t concern;
   // The Node.js driver retries a write after a rejected handshake only if the handshake's error has the label.
@@ -170,10 +171,10 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
     BCON_APPEND(reply, "errorLabels", "[", "RetryableWriteError", "]");
   }
   if (gone) {
-    bson_reinit(reply); // there is nobody to answer
+    bson_reinit(reply); // the connection is closed
     return;
   }
-  if (rt->clock.time == 0) return; // nothing heard of the cluster yet
+  if (rt->clock.time == 0) return; // the router has not received a cluster time yet
   cluster_clock_append(&rt->clock, reply);
   uint64_t ts = r->conn != NULL && err == NULL ? operation_event_time(r->op) : 0;
   if (ts != 0) ts = BSON_MAX(ts, operation_concern(r->op)->read_time);
@@ -189,7 +190,7 @@ static void handle(void *ctx, struct operation *op, struct connection *c, const 
 
 // --- start and stop ---
 
-// "a;b" as a list that ends with NULL.
+// Splits a text such as "a;b" into a list that ends with NULL.
 static const char *const *split_list(struct arena *a, const char *text, const char *separator) {
   char *copy = arena_strdup(a, text), *rest = NULL;
   size_t n = 0;
@@ -246,7 +247,7 @@ static bool is_other(void *ctx, const struct operation *op) {
   return op != ctx;
 }
 
-// Ends what still runs besides `op`, and waits for it: nothing may use what is freed next.
+// Kills all operations except `op` and waits for them, because they may use the state that is freed next.
 static void end_operations(struct operation *op, struct router *rt) {
   struct error ignored;
   for (int64_t waited = 0; waited < STOP_GRACE_MS && loop_fibers(rt->loop) > 1; waited += STOP_POLL_MS) {
@@ -255,7 +256,7 @@ static void end_operations(struct operation *op, struct router *rt) {
   }
 }
 
-// Undoes what was set up, as far as it was.
+// Frees the router's state. It also works if set_up() has failed partway.
 static void tear_down(struct operation *op, struct router *rt) {
   rt->stopping = true;
   if (rt->server != NULL) {
@@ -286,7 +287,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   arena_free(rt->arena);
 }
 
-// A list that cannot be one would be tried for ever.
+// Rejects a malformed connection string in --addShards, because add_shards() would retry it forever.
 static bool check_shards(struct arena *a, const char *const *connection_strings, struct error *err) {
   const char *name, **hosts;
   size_t n;

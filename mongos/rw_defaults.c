@@ -99,7 +99,7 @@ void router_rw_defaults_append_status(const struct router *rt, bson_t *reply) {
   bson_append_document_end(reply, section);
 }
 
-// --- commands: the config servers carry them out ---
+// --- Commands, which are forwarded to the config servers ---
 
 static bool forward(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", NULL};

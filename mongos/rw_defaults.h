@@ -1,5 +1,5 @@
-// Cluster-wide defaults of read and write concern, as this router knows them: read from the config servers every ten
-// seconds, and at once when they are set here.
+// The router's copy of the cluster-wide default read and write concerns. It is read from the config servers every ten
+// seconds, and updated at once if a client sets the defaults through this router.
 #ifndef SHARDLET_MONGOS_RW_DEFAULTS_H
 #define SHARDLET_MONGOS_RW_DEFAULTS_H
 
@@ -7,7 +7,7 @@
 
 void router_rw_defaults_load(struct operation *op, struct router *rt);
 void rw_defaults_free(struct router *rt);
-// Adds to a body on its way to a shard what the client's command did not say.
+// Appends the default concerns that the client's command has omitted to the body of a call to a shard.
 void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body);
 // Completes a write concern without `w`, and sets the operation's concern_state for a client's command. Does not yield.
 void router_concern_admit(struct request *r);

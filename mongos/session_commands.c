@@ -1,4 +1,5 @@
-// Sessions: what they have on this router ends here, what they have on the shards there.
+// The router's part of the session commands. It ends a session's cursors and transaction here, and forwards kills to
+// the shards.
 #include "common/bson/doc.h"
 #include "common/service/session_commands.h"
 #include "mongos/cursors/router_cursor.h"
@@ -27,11 +28,12 @@ static void kill_on_member(struct operation *op, size_t i, void *ctx) {
   const struct member_calls *c = ctx;
   struct remote_command cmd = {.db = "admin", .body = c->body, .timeout_ms = KILL_TIMEOUT_MS};
   const bson_t *reply;
-  struct error ignored; // a member that does not answer runs nothing for anybody
+  struct error ignored; // best effort; an unreachable member cannot serve the session
   (void)remote_call(op, c->rt->remotes, c->hosts[i], &cmd, &reply, &ignored);
 }
 
-// Other routers' commands run on the shards, on secondaries too: every member hears of it.
+// Forwards the kill to every member of every shard, because other routers may be running the session's commands there,
+// even on secondaries.
 static bool kill_on_shards(struct request *r, struct error *err) {
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;

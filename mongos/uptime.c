@@ -1,5 +1,5 @@
-// What a router tells and asks the config servers on its own: its row in config.mongos, its sessions, defaults and
-// shards that others have changed, and the shards of --addShards.
+// The router's background exchanges with the config servers. It updates its document in config.mongos and its session
+// records, reloads the defaults and shards that other routers may have changed, and adds the shards of --addShards.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -68,7 +68,7 @@ static void uptime_run(struct operation *op, void *arg) {
     router_rw_defaults_load(op, rt);
     cluster_parameters_load(op, rt);
     sampler_tick(op, rt->sampler);
-    // What goes to all shards goes to those that were added through other routers, too.
+    // Reload the shards, so that broadcasts also reach shards that were added through other routers.
     (void)shard_registry_reload(op, rt->shards, &err);
     load_chunk_size(op, rt);
     arena_reset(op->arena);
@@ -104,12 +104,12 @@ static bool add_shard(struct operation *op, struct router *rt, const char *conne
     return true;
   }
   log_info("SHARDING", "Added a shard", "shard:s host:s", doc_str(reply, "shardAdded", ""), connection_string);
-  struct error ignored; // the next report of the uptime tries again
+  struct error ignored; // uptime_run() reloads the list again later
   (void)shard_registry_reload(op, rt->shards, &ignored);
   return true;
 }
 
-// Whether this set is a shard already: a router that starts again need not wait for the primary of each.
+// Returns true if this replica set is already a shard. A restarting router then need not wait for its primary.
 static bool is_shard(struct operation *op, struct router *rt, const char *connection_string) {
   const char *slash = strchr(connection_string, '/');
   struct shard_type *shards;

@@ -88,7 +88,7 @@ static bool call_across_cuts(struct operation *op, struct router *rt, const bson
   return 2 * p.replies > p.n;
 }
 
-// A secondary will do: people log in during an election, too.
+// Reads the user from a secondary if necessary, so that clients can log in during an election.
 static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
   struct router *rt = daemon;
   bson_t *body = arena_bson(op->arena), *name = arena_bson(op->arena), users, one;

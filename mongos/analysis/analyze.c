@@ -18,7 +18,7 @@ struct analysis {
   struct arena *arena;
   struct subject collection;
   struct shard_key key;
-  const bson_t *stats; // collStats
+  const bson_t *stats; // the reply of collStats
   int64_t documents;   // without orphans
   struct key_sample sample;
 };
@@ -30,12 +30,12 @@ static const bson_t *ask(const struct analysis *x, bson_t *body, struct error *e
 
 // --- keyCharacteristics ---
 
-static void add_new(struct bson_array *list, bson_t *doc) { // from BCON_NEW(), destroyed here
+static void add_new(struct bson_array *list, bson_t *doc) { // Destroys `doc`, which is from BCON_NEW().
   bson_array_add(list, doc);
   bson_destroy(doc);
 }
 
-// Gives {documents, distinct, arrays, common: [{_id: [the key's values], n}]}.
+// Builds a pipeline whose result is {documents, distinct, arrays, common: [{_id: [the key's values], n}]}.
 static const bson_t *counting_pipeline(const struct analysis *x) {
   struct bson_array stages = {.bson = arena_bson(x->arena)}, values = {.bson = arena_bson(x->arena)};
   int64_t size = doc_i64(x->r->body, "sampleSize", SAMPLE_SIZE);
@@ -67,7 +67,7 @@ static void append_common(const struct analysis *x, const bson_t *counts, bson_t
   BSON_APPEND_ARRAY(out, "mostCommonValues", list.bson);
 }
 
-// Whether an index of just these fields keeps them so.
+// Returns true if a unique index on exactly the key's fields exists.
 static bool is_unique(const struct analysis *x, const bson_t *indexes) {
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     const bson_t *spec = ITER_DOC(&it);
@@ -141,7 +141,7 @@ static bool check_index(const struct analysis *x, struct error *err) {
   for (struct array_reader all = array_at(part_at(x->arena, reply, "cursor"), "firstBatch");
        array_next_doc(&all, &spec);)
     if (shard_key_keeps_unique(&x->key, part_at(x->arena, &spec, "key")))
-      return true; // it starts with the key's fields
+      return true; // the index starts with the key's fields
   return error_set(err, ERR_IllegalOperation,
                    "Cannot analyze a shard key that has no supporting index. Create an index on the key");
 }

@@ -1,4 +1,5 @@
-// analyzeShardKey: how well a key would spread documents and queries. It reads the documents, and needs no index.
+// analyzeShardKey estimates how well a key would distribute documents and queries. It reads the documents themselves
+// instead of an index.
 #ifndef SHARDLET_MONGOS_ANALYSIS_ANALYZE_H
 #define SHARDLET_MONGOS_ANALYSIS_ANALYZE_H
 

@@ -38,7 +38,8 @@ struct distribution {
 
 static void count_targets(struct tally *t, const struct targets *to, size_t ranges) {
   t->total++;
-  // A range of values within one of these chunks would be cut as the collection grows.
+  // Only an exact key counts as a single shard. A range of values may lie in one chunk now, but that chunk would be
+  // split as the collection grows.
   t->widths[to->exact_key ? SINGLE_SHARD : to->n < ranges ? MULTI_SHARD : SCATTER_GATHER]++;
   for (size_t i = 0; i < to->n; i++) t->by_range[strtoul(to->shards[i], NULL, 10)]++;
 }
@@ -93,13 +94,13 @@ static bool take_sample(void *ctx, const bson_t *sample, struct error *err) {
   return op_yield_if_due(x.distribution->op, err);
 }
 
-// --- the answer ---
+// --- The reply ---
 
 static void append_percentage(bson_t *out, const char *name, int64_t part, const struct tally *of) {
   if (of->total) BSON_APPEND_DOUBLE(out, name, round(1e12 * (double)part / (double)of->total) / 1e10);
 }
 
-// Of the kinds [from, to).
+// Builds the distribution of the reads or of the writes, which are the commands[] from `from` up to `to`.
 static bson_t *describe(const struct distribution *d, const struct tally *t, const char *word, size_t from, size_t to) {
   static const char *const widths[WIDTHS] = {"SingleShard", "MultiShard", "ScatterGather"};
   struct arena *a = d->op->arena;

@@ -15,7 +15,7 @@ struct sampled_key {
   const bson_t *value;
   struct key encoded;
   size_t shard;
-  int64_t record; // grows with insertion
+  int64_t record; // the record id, which grows in insertion order
 };
 
 struct sampling {
@@ -103,7 +103,8 @@ struct chunk_map *key_sample_ranges(struct arena *a, const struct key_sample *s,
         RANGES);
   for (size_t i = 1; i <= RANGES; i++) {
     size_t at = i * s->n / RANGES;
-    if (at < s->n && !key_compare(s->keys[at].encoded, s->keys[0].encoded)) continue; // nothing would be below it
+    // A split at the lowest key would leave an empty range.
+    if (at < s->n && !key_compare(s->keys[at].encoded, s->keys[0].encoded)) continue;
     const bson_t *max = at < s->n ? s->keys[at].value : last;
     struct chunk c = {.min = bound_key(a, min), .max = bound_key(a, max), .min_doc = min, .max_doc = max, .major = 1};
     if (!key_compare(c.min, c.max)) continue;

@@ -17,25 +17,27 @@
 
 enum {
   PLACES = 10000,
-  MOST_RATE = 50,         // a second
-  SAMPLE_BYTES = 8 << 10, // larger queries are passed over
+  MOST_RATE = 50,         // the highest number of samples per second
+  SAMPLE_BYTES = 8 << 10, // larger queries are not sampled
   PENDING_BYTES = 8 << 20,
   LIFE_MS = 7 * 24 * 3600 * 1000,
-  EXPIRY_MS = 3600 * 1000, // how often old ones are removed
+  EXPIRY_MS = 3600 * 1000, // the interval at which expired samples are removed
 };
 
-struct sampled { // a collection
+struct sampled { // the state of one sampled collection
   uint8_t uuid[16];
-  double rate, credit; // samples a second; that may be taken now
+  double rate, credit; // samples per second, and the number that may be taken now
   int64_t credit_us;
-  uint32_t place; // the last one filled
+  uint32_t place; // the last slot that was filled
 };
 
 struct sampler {
   struct router *rt;
-  struct map *active;            // ns -> struct sampled *
-  struct bson_array pending;     // statements of an update
-  struct mutex storing, loading; // so that who has flushed finds all, and older settings do not replace newer ones
+  struct map *active;        // ns -> struct sampled *
+  struct bson_array pending; // the update statements that will store the samples
+  // `storing` makes a flush wait for an earlier one, so that its caller finds all samples. `loading` keeps older
+  // settings from replacing newer ones.
+  struct mutex storing, loading;
   int64_t reads, writes, expired_ms;
 };
 
@@ -59,7 +61,7 @@ void sampler_append_status(const struct sampler *s, bson_t *reply) {
 
 // --- taking samples ---
 
-// Spends a credit. false: it is not kept.
+// Spends a credit and queues the sample. Returns false if the sample is dropped instead.
 static bool add(struct sampler *s, struct sampled *c, const struct request *r, bson_t *cmd) {
   uint8_t id[16];
   c->credit--;
@@ -149,7 +151,7 @@ bool sampler_flush(struct operation *op, struct sampler *s, struct error *err) {
   return ok;
 }
 
-// filter: from BCON_NEW(), destroyed here.
+// Deletes the matching documents of a config collection. Destroys `filter`, which must come from BCON_NEW().
 static bool delete_all(struct operation *op, struct sampler *s, const char *collection, bson_t *filter,
                        struct error *err) {
   bson_t *body =

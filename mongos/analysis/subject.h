@@ -1,4 +1,4 @@
-// The collection whose keys or queries are analyzed, and how the router asks itself about it.
+// The collection whose keys or queries are analyzed, and a helper with which the router runs commands on itself.
 #ifndef SHARDLET_MONGOS_ANALYSIS_SUBJECT_H
 #define SHARDLET_MONGOS_ANALYSIS_SUBJECT_H
 
@@ -11,12 +11,12 @@ struct subject {
   const bson_t *options;
 };
 
-// ns: a valid one. *out lives in the operation's arena. err: NamespaceNotFound, CommandNotSupportedOnView,
-// IllegalOperation for one of admin, config or local.
+// Looks up the collection `ns`, which must be a valid namespace. *out lives in the operation's arena. Fails with
+// NamespaceNotFound or CommandNotSupportedOnView, or with IllegalOperation for a collection in admin, config or local.
 bool subject_find(struct operation *op, struct router *rt, const char *ns, struct subject *out, struct error *err);
 
-// Runs a command as a client's. body: from BCON_NEW(), destroyed here. The reply is in the operation's arena; NULL:
-// err.
+// Runs a command on this router as if a client had sent it. Destroys `body`, which must come from BCON_NEW(). Returns
+// the reply in the operation's arena, or NULL on failure.
 const bson_t *own_command(struct operation *op, struct router *rt, const char *db, bson_t *body, struct error *err);
 
 #endif

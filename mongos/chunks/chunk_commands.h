@@ -1,4 +1,4 @@
-// The handlers about chunks, one file a pair.
+// The handlers of the commands on chunks. chunk_commands.c has their table.
 #ifndef SHARDLET_MONGOS_CHUNK_COMMANDS_H
 #define SHARDLET_MONGOS_CHUNK_COMMANDS_H
 

@@ -1,4 +1,4 @@
-// Which chunk an administrator means.
+// See chunk_lookup.h.
 #include "mongos/chunks/chunk_lookup.h"
 
 #include "common/bson/doc.h"

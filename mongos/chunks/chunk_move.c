@@ -1,4 +1,4 @@
-// moveChunk and moveRange: checked here, done by the config servers, which order the donor to move.
+// moveChunk and moveRange. The router checks the arguments, and the config servers ask the donor to run the migration.
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/chunks/chunk_commands.h"
@@ -8,9 +8,9 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
 
-// moveChunk's errors of its own.
+// The error codes that only moveChunk uses.
 enum { ERR_NO_KEY = 656450, ERR_BAD_BOUNDS = 656451, ERR_NO_CHUNK = 656452 };
-// forceJumbo between daemons.
+// The values of forceJumbo in requests between the daemons.
 enum { FORCE_NO = 0, FORCE_USER = 1 };
 
 static bool sharded(struct request *r, const char *ns, struct placement *p, struct error *err) {
@@ -43,7 +43,7 @@ static bool check_throttle(struct request *r, const char *to, struct error *err)
          error_set(err, ERR_UnsatisfiableWriteConcern, "Not enough data-bearing nodes");
 }
 
-// Sends _configsvrMoveRange; min or max NULL = the donor finds that bound by the chunk size.
+// Sends _configsvrMoveRange. If `min` or `max` is NULL, the donor chooses that bound by the chunk size.
 static bool move(struct request *r, const char *ns, const char *to, const bson_t *min, const bson_t *max, bson_t *reply,
                  struct error *err) {
   struct router *rt = router_of(r);

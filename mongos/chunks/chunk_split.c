@@ -1,6 +1,6 @@
-// split and mergeChunks: checked here against fresh metadata, done by the shard that owns the chunk.
+// split and mergeChunks. The router checks them against fresh metadata, and the shard that owns the chunks runs them.
 //
-// What these commands find wrong with their arguments they say without a code, as MongoDB's do.
+// As on MongoDB, these commands report invalid arguments without an error code.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -16,11 +16,11 @@ struct split_job {
   struct chunk_choice choice;
   bool has_middle;
   bson_t middle;
-  const bson_t *at; // the same, with its fields in the shard key's order
+  const bson_t *at; // `middle`, with its fields in the shard key's order
   bson_t *reply;
 };
 
-// The first complaint about the arguments alone; NULL = none.
+// Checks the combination of arguments without any metadata. Returns the first error message, or NULL.
 static const char *wrong_arguments(const struct split_job *j) {
   const struct chunk_choice *c = &j->choice;
   if (c->has_bounds && bson_empty(&c->min)) return "lower bound not specified";
@@ -43,7 +43,8 @@ static bool check_value(const bson_iter_t *it, bool hashed, struct error *err) {
          error_set(err, ERR_BadValue, "split failed: shard key element %s is not valid for storage", bson_iter_key(it));
 }
 
-// What is wrong with the values has a code; what is wrong with the fields is left to choose().
+// Checks the values of `middle` or `find`. An invalid value is an error with a code, whereas choose() reports wrong
+// fields without one.
 static bool read_point(struct split_job *j, struct arena *a, const struct shard_key *k, struct error *err) {
   bson_t *ordered = arena_bson(a);
   bson_iter_t it;
@@ -58,7 +59,7 @@ static bool read_point(struct split_job *j, struct arena *a, const struct shard_
   return true;
 }
 
-// The chunk, or a complaint.
+// Finds the chunk to split. Returns an error message, or NULL on success.
 static const char *choose(const struct split_job *j, struct arena *a, const struct placement *p,
                           struct chosen_chunk *out) {
   if (!j->has_middle) {
@@ -86,7 +87,7 @@ static bool call_owner(const struct split_job *j, struct operation *op, const st
   return call.ok;
 }
 
-// The key in the middle by count, for find and bounds.
+// Gets the chunk's median key from its shard. A split with `find` or `bounds` happens at that key.
 static bool median(const struct split_job *j, struct operation *op, const struct placement *p,
                    const struct chosen_chunk *c, bson_t *key, struct error *err) {
   bson_t *body = arena_bson(op->arena), keys;

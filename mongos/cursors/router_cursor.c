@@ -20,7 +20,7 @@
 #include "mongos/cursors/partial_results.h"
 #include "mongos/transactions/transaction.h"
 
-// --- making one ---
+// --- Creating a cursor ---
 
 struct router_cursor *router_cursor_new(struct router *rt, const struct request *r, const char *ns) {
   struct arena *a = arena_new();
@@ -55,7 +55,7 @@ struct arena *cursor_arena(struct router_cursor *c) {
 
 struct shard_stream *cursor_add_stream(struct router_cursor *c) {
   c->streams = arena_grow(c->arena, c->streams, c->n_streams, &c->cap_streams, sizeof *c->streams);
-  struct shard_stream *s = arena_zalloc(c->arena, sizeof *s); // in one place for ever: views point into it
+  struct shard_stream *s = arena_zalloc(c->arena, sizeof *s); // never moved, because views point into it
   s->number = c->n_streams;
   arena_holds_bytes(c->arena, &s->batch.len);
   c->streams[c->n_streams++] = s;
@@ -147,7 +147,7 @@ enum cursor_kill cursor_kill(struct router *rt, int64_t id) {
     cursor_discard(c);
     return CURSOR_KILLED;
   }
-  c->killed = true; // whoever uses it discards it
+  c->killed = true; // the operation that is using the cursor discards it
   operation_kill(c->op, ERR_CursorNotFound);
   return CURSOR_KILLED;
 }
@@ -181,7 +181,7 @@ static void fetch_branch(struct operation *op, size_t i, void *ctx) {
   struct error err = {0};
   j->ok[i] = stream_fetch(op, c->rt, j->streams[i], &c->session, j->batch_size, c->arena, &err);
   if (j->ok[i]) return;
-  error_copy(&j->errors[i], &err, c->op->arena); // this branch's memory ends with it
+  error_copy(&j->errors[i], &err, c->op->arena); // this branch's arena is freed when it ends
   if (!c->partial_allowed) op_end_siblings(op);
 }
 
@@ -207,7 +207,8 @@ static void skip_stream(struct router_cursor *c, struct shard_stream *s, const s
   c->partial = true;
 }
 
-// Fetches a batch for every stream that has none and is not at its end, all at once. A batch may be empty.
+// Fetches a batch, in parallel, for every stream that has no documents left and whose cursor is still open. A batch may
+// be empty.
 static bool fetch_missing(struct router_cursor *c, struct error *err) {
   struct arena *a = c->op->arena;
   struct fetch_job j = {.c = c, .streams = arena_alloc(a, c->n_streams * sizeof *j.streams)};
@@ -229,7 +230,7 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
       put_in_merge(c, j.streams[i]);
     } else if (c->partial_allowed && partial_skips(&j.errors[i])) {
       skip_stream(c, j.streams[i], &j.errors[i]);
-    } else if (!failure || failure->code == ERR_CallbackCanceled) { // those were ended for another one's failure
+    } else if (!failure || failure->code == ERR_CallbackCanceled) { // prefer the error that caused a cancellation
       failure = &j.errors[i];
     }
   }
@@ -237,15 +238,15 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
     *err = *failure;
     return false;
   }
-  // As in MongoDB, a sorted cursor ends here. An unsorted one reads the other shards first there, so the wait for a late
-  // shard does not use up their time.
+  // As in MongoDB, a sorted cursor ends at the time limit. MongoDB reads the other shards of an unsorted cursor first,
+  // so the wait for a late shard is added back to the remaining time.
   if (c->time_is_up && c->merge) return error_set(err, ERR_MaxTimeMSExpired, "operation exceeded time limit");
   if (c->time_is_up) c->time.left_ms += loop_now_ms(c->op->loop) - began_ms;
   return op_check(c->op, err);
 }
 
-// A step of op_in_batches(): one command may read far more of the shards than fits in memory, so their replies must not
-// stay in its arena.
+// Runs as a step of op_in_batches(), which gives it a temporary arena. One command may read far more from the shards
+// than fits in memory, so their replies must not stay in its own arena.
 static bool fetch_once(struct operation *op, void *cursor, bool *more, struct error *err) {
   *more = false;
   return fetch_missing(cursor, err);
@@ -272,8 +273,8 @@ static bool any_wants_fetch(const struct router_cursor *c) {
   return false;
 }
 
-// The stream whose document is next; NO_STREAM when all are at their end. Sorted: only when each has its next document
-// here, for any of them may be the least.
+// Chooses the stream with the next document, or NO_STREAM if all have ended. A sorted merge first needs the next
+// document of every stream, because any of them may be the smallest.
 static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
   for (;;) {
     if (c->merge != NULL && !any_wants_fetch(c)) {
@@ -294,7 +295,7 @@ static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
   }
 }
 
-// As a doc_source: the merged documents, before skip and limit.
+// Implements doc_source. Returns the merged documents, before skip and limit are applied.
 static bool next_merged(void *ctx, const bson_t **doc, struct error *err) {
   struct router_cursor *c = ctx;
   arena_reset(c->scratch);
@@ -356,10 +357,10 @@ static bool is_sort_key(const char *name, const void *unused) {
   return strcmp(name, "$sortKey") == 0;
 }
 
-// The next document for the client, valid until the next call; NULL at the end.
+// Gets the next document for the client, which is valid until the next call. Sets *doc to NULL at the end.
 static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct error *err) {
   if (c->pipeline != NULL) {
-    work_yields(c->op, pipeline_budget(c->pipeline), NULL, NULL); // the documents are this cursor's own
+    work_yields(c->op, pipeline_budget(c->pipeline), NULL, NULL); // it may yield, because the cursor owns its data
     return pipeline_next(c->pipeline, doc, err);
   }
   if (!next_in_window(c, doc, err)) return false;
@@ -386,7 +387,7 @@ static bool batch_fits(const struct batch *b, const bson_t *doc) {
   return b->n == 0 || (uint64_t)b->array.len + 1 + doc->len < b->most_bytes;
 }
 
-// Whether the next document can be had without asking a shard.
+// Returns true if the next document is available without a request to a shard.
 static bool at_hand(const struct router_cursor *c) {
   if (c->pipeline != NULL || c->merge != NULL) return true;
   for (size_t i = 0; i < c->n_streams; i++) {
@@ -436,7 +437,7 @@ static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t b
   if (most > 0) take_pending(c, b);
   if (c->tail.next) return fill_from_tail(c, b, most, err);
   while (b->n < most && !c->ended) {
-    // Without a size asked for, a getMore gives what has arrived rather than wait to fill 16 MiB.
+    // A getMore without a batch size returns the documents that have arrived, instead of waiting to fill 16 MiB.
     if (!first && batch_size < 0 && b->n > 0 && !at_hand(c)) return true;
     if (c->time_is_up && !at_hand(c)) return true;
     const bson_t *doc;
@@ -487,7 +488,7 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
     bson_t *cursor = DOC_BEGIN(reply, "cursor");
     bson_append_array(cursor, first ? "firstBatch" : "nextBatch", -1, array);
     if (c->tail.describe) c->tail.describe(c->tail.ctx, array, cursor);
-    bson_append_int64(cursor, "id", -1, *more ? c->id : 0); // 0 also when it was killed meanwhile
+    bson_append_int64(cursor, "id", -1, *more ? c->id : 0); // also 0 if the cursor was killed meanwhile
     bson_append_utf8(cursor, "ns", -1, c->ns, -1);
     if (c->partial) bson_append_bool(cursor, "partialResultsReturned", -1, true);
     bson_append_document_end(reply, cursor);

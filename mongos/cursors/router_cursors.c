@@ -1,4 +1,4 @@
-// All cursors of the router: getMore, and the end of those that nobody uses.
+// The registry of the router's cursors. It runs getMore, and closes idle cursors.
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,7 +42,7 @@ const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory) {
 
 // --- direct cursors ---
 
-// Puts another id into the cursor of a reply.
+// Replaces the cursor id in a reply.
 static void reply_set_cursor_id(bson_t *reply, int64_t id) {
   bson_iter_t it, field;
   if (!bson_iter_init_find(&it, reply, "cursor") || !bson_iter_recurse(&it, &field)) return;
@@ -56,7 +56,7 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
   struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
   bson_t cursor;
   doc_doc(call->reply, "cursor", &cursor);
-  // Only where the shard's cursor is matters, not the batch that passes through.
+  // The router's cursor needs only the id and namespace of the shard's cursor, so the batch is not copied.
   bson_t *head = arena_bson(r->op->arena), inner, empty = BSON_INITIALIZER;
   bson_append_document_begin(head, "cursor", -1, &inner);
   bson_append_array(&inner, "firstBatch", -1, &empty);
@@ -162,7 +162,7 @@ bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64
   } else {
     ok = cursor_append_batch(r->op, c, false, batch_size, false, reply, &more, err);
     if (!ok && err->extra != NULL) error_extra(err, r->op->arena, err->extra);
-    for (size_t i = 0; i < c->n_streams; i++) { // a causal read after this one must not see less
+    for (size_t i = 0; i < c->n_streams; i++) { // a later causally consistent read must not see older data
       if (c->streams[i]->operation_time > r->operation_time) r->operation_time = c->streams[i]->operation_time;
     }
   }
@@ -181,12 +181,12 @@ void router_cursor_end_if_abandoned(struct router *rt, const struct connection *
   if (id != 0 && delivery_is_abandoned(conn)) (void)cursor_kill(rt, id);
 }
 
-// --- many at once ---
+// --- Operations on many cursors ---
 
 struct choice {
   struct router *rt;
   bool of_session;
-  const uint8_t *lsid; // that ends; NULL: all
+  const uint8_t *lsid; // the session that ends; NULL = all sessions
   int64_t idle_before_ms;
   int64_t n;
 };

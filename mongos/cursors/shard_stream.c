@@ -1,4 +1,4 @@
-// The documents of one shard's cursor: the batch that is here, and the cursor from which more can be fetched.
+// See shard_stream.h.
 #include "mongos/cursors/shard_stream.h"
 
 #include <stdlib.h>
@@ -12,9 +12,10 @@
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transaction.h"
 
-// A killCursors that is not answered within this is given up.
+// The router stops waiting for the reply to a killCursors after this time.
 enum { KILL_TIMEOUT_MS = 5000 };
-// To one host. Thousands of cursors may end in one moment, and each call under way is a connection.
+// The limit on concurrent kills for one host. Thousands of cursors may end at once, and each running call needs its own
+// connection.
 enum { KILLS_AT_ONCE = 64 };
 
 static void take_first(struct shard_stream *s) {
@@ -81,7 +82,7 @@ bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *
   const bson_t *reply;
   if (!remote_call(op, rt->remotes, s->host, &cmd, &reply, err)) {
     if (error_is_retriable(err->code)) trace_give_up(op, "cursor");
-    if (stale_is(err)) err->code = ERR_QueryPlanKilled; // a getMore cannot be routed anew
+    if (stale_is(err)) err->code = ERR_QueryPlanKilled; // a getMore cannot be routed again
     call_failure_for_client(err, s->shard, reply);
     return false;
   }
@@ -102,7 +103,7 @@ struct kill_job {
   struct kill_job *prev, *next;
 };
 
-struct kill_queue { // of a host, while there is something to do
+struct kill_queue { // a host's queue, which exists only while it has work
   struct router *rt;
   char *host;
   struct kill_job *jobs;
@@ -127,7 +128,7 @@ static void kill_run(struct operation *op, void *arg) {
   free(q);
 }
 
-// Takes the body.
+// Queues a kill for the host, and takes ownership of `body`.
 static void send_kill(struct router *rt, const char *host, const char *db, bson_t *body) {
   struct kill_queue *q = map_gets(rt->cursor_kills, host);
   if (q == NULL) {

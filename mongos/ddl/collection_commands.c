@@ -37,7 +37,7 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
 static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"create", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
-  // In a transaction it is a statement like any other, with the versions that an insert would have.
+  // In a transaction, create is an ordinary statement, and it carries the same versions as an insert.
   if (r->transaction != NULL || database_is_on_config(r->db)) {
     struct broadcast b = {.r = r, .body = forward_body(r, NULL), .create = true, .plain = true, .also_primary = true};
     return broadcast_run(&b, r->ns, reply, err);
@@ -66,7 +66,7 @@ static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
     return call.ok;
   }
   bson_t *body = arena_bson(r->op->arena);
-  // The profiler's is the primary member's own, and no business of the cluster.
+  // The profiler's collection is local to the member, so it gets a plain drop instead of a coordinated one.
   bson_append_utf8(body, strcmp(r->coll, PROFILE_COLLECTION) ? "_shardsvrDropCollection" : "drop", -1, r->coll, -1);
   forward_fields(body, r->body, own);
   append_majority_concern(body, r);
@@ -154,7 +154,7 @@ struct list_job {
   bson_t *reply;
 };
 
-// The database's primary shard knows all of them, also those of which it has no document.
+// Asks the database's primary shard, which has every collection, even if it owns none of its documents.
 static bool list_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                          struct error *err) {
   struct list_job *j = ctx;

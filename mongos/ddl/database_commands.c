@@ -92,7 +92,7 @@ static void add_databases(struct arena *a, struct database_list *list, const str
     const bson_t *entry = ITER_DOC(&it);
     const char *name = doc_str(entry, "name", "");
     if (hidden(name, from_config)) continue;
-    // The config servers' other databases are not the cluster's.
+    // Only admin and config on the config servers belong to the cluster. Skip their other databases.
     if (from_config && strcmp(name, "admin") != 0 && strcmp(name, "config") != 0) continue;
     struct database_size *d = size_of(a, list, name);
     int64_t bytes = doc_i64(entry, "sizeOnDisk", 0);

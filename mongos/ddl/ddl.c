@@ -1,4 +1,4 @@
-// What the commands that define databases, collections and indexes share.
+// See ddl.h.
 #include "mongos/ddl/ddl.h"
 
 #include <string.h>
@@ -45,8 +45,8 @@ bool namespace_argument(struct request *r, const char **ns, const char **db, con
   return split_namespace(r, *ns, db, coll, err);
 }
 
-// One key for all attempts at a client's command: a shard that has done it answers as it did then. A client's own key
-// is left out, for it may be that of several commands.
+// Adds a new clientOperationKey, which all attempts of the command share. A shard that has already run the command then
+// repeats its reply. A key from the client is removed, because the client may use it for several commands.
 static bson_t *with_key(struct arena *a, const bson_t *body) {
   uint8_t key[16];
   bson_t *out = arena_bson(a);
@@ -123,7 +123,7 @@ bool primary_call(struct request *r, const char *db, const char *command_db, boo
   return ok;
 }
 
-// --- to every shard that has a part ---
+// --- Calls to every shard that has a part of the collection ---
 
 struct broadcast_job {
   struct broadcast *b;
@@ -185,7 +185,8 @@ static size_t with_primary(struct arena *a, const struct placement *p, struct ta
   return n + 1;
 }
 
-// What the shards have answered to the primary shard, as if they had been called from here.
+// Converts the shards' replies, which the primary shard has collected, into calls, as if this router had made them.
+// Returns their number.
 static size_t read_answers(struct arena *a, const bson_t *reply, struct shard_call **calls) {
   bson_t answers;
   size_t n = 0;
@@ -206,7 +207,8 @@ struct awaited {
   struct shard_call *calls;
 };
 
-// Index builds and the write concern may take long: the client waits for them, not the holder of the DDL lock.
+// Waits for one shard's index builds and write concern. Both may take long, so the router waits for them after the
+// coordinator has released the DDL lock.
 static void await_shard(struct operation *op, size_t i, void *ctx) {
   const struct awaited *x = ctx;
   struct request *r = x->r;
@@ -223,12 +225,13 @@ static void await_shard(struct operation *op, size_t i, void *ctx) {
   if (concern != NULL) BSON_APPEND_DOCUMENT(call->body, "writeConcern", concern);
   shard_call_run(r, op, call, CALL_DDL);
   if (call->ok) forward_reply(reply, call->reply);
-  // A shard that was removed since has handed its indexes on with its ranges.
+  // A shard that has been removed meanwhile is no error, because its indexes have migrated with its ranges.
   call->ok = call->ok || stale_is(&call->err);
   if (call->ok) call->reply = reply;
 }
 
-// shardd/ddl/ddl_definition.c. 0: err.
+// Has the database's primary shard coordinate the change (shardd/ddl/ddl_definition.c). Returns the number of shards
+// that have replied, or 0 on failure.
 static size_t call_through_primary(struct operation *op, const struct broadcast_job *j, const struct placement *p,
                                    struct shard_call **calls, struct error *err) {
   static const char *const not_recorded[] = {"writeConcern", "readConcern", "$readPreference",    "lsid",
@@ -286,7 +289,7 @@ static size_t confirm_indexes(struct operation *op, const struct broadcast_job *
   return n;
 }
 
-// How many were called. 0: err.
+// Runs the command on the shards. Returns the number of calls, or 0 on failure.
 static size_t call_shards(struct operation *op, const struct broadcast_job *j, const struct placement *p,
                           struct shard_call **calls, struct error *err) {
   const struct broadcast *b = j->b;
@@ -302,8 +305,8 @@ static size_t call_shards(struct operation *op, const struct broadcast_job *j, c
   return n;
 }
 
-// What the first shard answers that had something to change; of several shards whole numbers as they are in a router's
-// own replies.
+// Appends the fields of the longest reply, which is from a shard that has changed something. For a sharded collection,
+// 64-bit integers get the numeric type that the router uses in its own replies.
 static void append_plain(const struct shard_call *calls, size_t n, bool sharded, bson_t *reply) {
   const struct shard_call *one = &calls[0];
   bson_t fields = BSON_INITIALIZER;

@@ -41,7 +41,7 @@ static bool affects(const struct drop *d, const char *ns) {
 
 static bool affects_bulk_write(const struct drop *d, const struct request *r) {
   struct documents namespaces;
-  struct error ignored; // the handler reports it
+  struct error ignored; // the command's handler reports the error
   if (!request_documents(r, "nsInfo", &namespaces, &ignored)) return false;
   for (bson_t info; documents_next(&namespaces, &info);)
     if (affects(d, doc_str(&info, "ns", ""))) return true;

@@ -5,7 +5,8 @@
 #include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
 
-// Uniqueness can be kept over several shards only when equal keys are on the same one.
+// Checks that each new unique index begins with the shard key or with _id. Uniqueness can be enforced across shards
+// only if equal keys are on the same shard.
 static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {
   bson_t indexes;
   bson_iter_t it;
@@ -14,7 +15,7 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
   while (bson_iter_next(&it)) {
     bson_t key;
     const bson_t *spec = ITER_DOC(&it);
-    if (!doc_doc(spec, "key", &key)) continue; // the shard says what is wrong with it
+    if (!doc_doc(spec, "key", &key)) continue; // the shard reports the invalid specification
     bool unique = doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false);
     if (!unique || shard_key_allows_unique(k, &key)) continue;
     struct arena *a = b->r->op->arena;

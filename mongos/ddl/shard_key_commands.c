@@ -1,4 +1,5 @@
-// Commands that change a collection's shard key. The database's primary shard leads them (shardd/reshard/README.md).
+// Commands that change a collection's shard key. The database's primary shard coordinates them
+// (shardd/reshard/README.md).
 #include <ctype.h>
 
 #include "mongos/ddl/ddl.h"
@@ -6,7 +7,7 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
 
-// reshardCollection goes there as _shardsvrReshardCollection, and so on.
+// Forwards the command under its internal name, for example reshardCollection as _shardsvrReshardCollection.
 static bool run_on_primary_shard(struct request *r, bson_t *reply, struct error *err) {
   const char *const own[] = {r->name, "writeConcern", "lsid", "txnNumber", "maxTimeMS", NULL};
   const char *ns, *db, *coll;

@@ -1,4 +1,5 @@
-// currentOp, killOp and $currentOp: what the shards do, under the numbers "shard:opid", and with localOps this router.
+// currentOp, killOp and $currentOp. They report the shards' operations, whose ids have the form "shard:opid". With
+// localOps, they report this router's operations instead.
 #include "common/service/profiling/current_op.h"
 
 #include <stdlib.h>
@@ -29,7 +30,8 @@ static const bson_t *question(struct arena *a, const bson_t *options) {
   return body;
 }
 
-// A shard's document under the cluster's names.
+// Appends a shard's row in the router's format, with the field `shard`, an opid of the form "shard:opid", and `client`
+// renamed to `client_s`.
 static void append_row(struct arena *a, const char *shard, const bson_iter_t *row, struct bson_array *array) {
   bson_t *doc = BSON_ARRAY_BEGIN_DOC(array);
   BSON_APPEND_UTF8(doc, "shard", shard);
@@ -91,7 +93,7 @@ static bool run_current_op(struct request *r, bson_t *reply, struct error *err) 
   return current_operations(r, options, array, err) && current_op_reply(r, array, reply, err);
 }
 
-// --- ending ---
+// --- Killing ---
 
 static bool kill_on_shard(struct request *r, const char *shard, int64_t id, bson_t *reply, struct error *err) {
   struct target target = target_unversioned(shard);

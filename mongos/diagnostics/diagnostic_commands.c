@@ -1,4 +1,4 @@
-// What clients ask a router about itself.
+// The commands with which clients inspect and configure the router itself.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -49,7 +49,7 @@ static bool run_list_commands(struct request *r, bson_t *reply, struct error *er
   return true;
 }
 
-// Without a code, as MongoDB: shells and tools know a router by `info`.
+// Fails without an error code, as MongoDB does. Shells and tools recognize a router by the field `info`.
 static bool run_repl_set_status(struct request *r, bson_t *reply, struct error *err) {
   BCON_APPEND(reply, "info", "mongos", "ok", BCON_DOUBLE(0), "errmsg",
               "replSetGetStatus is not supported through mongos");

@@ -14,7 +14,8 @@
 
 enum { SESSION_TIMEOUT_MINUTES = 30 };
 
-// Answers the compressors that both sides have, in the client's order; the first one is used from then on.
+// Replies with the compressors that both sides support, in the client's order. The connection uses the first one from
+// then on.
 static void agree_on_compression(struct request *r, bson_t *reply) {
   bson_t agreed = BSON_INITIALIZER;
   struct bson_array names = {.bson = &agreed};

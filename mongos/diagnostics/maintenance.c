@@ -13,7 +13,8 @@
 
 // --- fsync, lockInfo, appendOplogNote: on the primary of every set ---
 
-// The lock of a primary that is none any more. A secondary that was locked as such keeps its own.
+// Releases the fsync lock of a member that has stepped down since it was locked. A member that was locked as a
+// secondary keeps its lock.
 static bool unlock_former_primary(struct operation *op, struct router *rt, const char *set, const bson_t **reply) {
   enum { ANSWER_MS = 10000 };
   bson_t *body = arena_bson(op->arena);
@@ -33,7 +34,8 @@ static bool found_no_lock(const bson_t *body, const struct error *err) {
          (err->code == ERR_IllegalOperation || err->code == ERR_FailedToSatisfyReadPreference);
 }
 
-// shard NULL: the config servers. Sent once, for locks are counted. Appends the answer to *raw.
+// Sends the command to a shard's primary, or to the config servers' primary if `shard` is NULL, and appends the reply
+// to `raw`. The command is never retried, because fsync locks are counted.
 static bool ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, bson_t *raw,
                 struct error *err) {
   struct replica_set *set = shard ? shard_registry_get(op, rt->shards, shard, err) : rt->config;
@@ -56,7 +58,8 @@ struct undoing {
   char *shard;
 };
 
-// In an operation of its own: the client's may have been ended.
+// Unlocks a shard after a failed fsync. It runs in its own operation, because the client's operation may have been
+// killed.
 static void undo_lock(struct operation *op, void *arg) {
   struct undoing *u = arg;
   struct error err = {0};
@@ -67,7 +70,7 @@ static void undo_lock(struct operation *op, void *arg) {
   bson_free(u);
 }
 
-// The config servers last: what a shard is just finishing may need them.
+// Locks the config servers last, because a shard may need them to finish its running work.
 static bool run_fsync(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   bson_t *body = forward_body(r, NULL), *raw = arena_bson(r->op->arena);
@@ -87,14 +90,14 @@ static bool run_fsync(struct request *r, bson_t *reply, struct error *err) {
   return false;
 }
 
-// One that fails keeps none of the others from being asked.
+// Sends the command to all shards, even if some fail, and reports the first error.
 static bool ask_shards(struct request *r, bson_t *raw, struct error *err) {
   struct router *rt = router_of(r);
   struct shard_type *shards;
   struct error other = {0};
   size_t n;
   bool ok = true;
-  (void)shard_registry_reload(r->op, rt->shards, &other); // without config servers: those that are known
+  (void)shard_registry_reload(r->op, rt->shards, &other); // if this fails, the cached list is used
   if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
   for (size_t i = 0; i < n; i++)
     ok = ask(r->op, rt, shards[i].name, forward_body(r, NULL), raw, ok ? err : &other) && ok;
@@ -118,7 +121,7 @@ static bool run_compact(struct request *r, bson_t *reply, struct error *err) {
                    "compact not allowed through mongos: give it to each member of a shard");
 }
 
-// --- checkMetadataConsistency: each database's primary shard does it ---
+// --- checkMetadataConsistency, which each database's primary shard runs ---
 
 struct findings {
   const bson_t **docs;
@@ -132,7 +135,7 @@ static void add_finding(struct arena *a, struct findings *f, const bson_t *doc) 
 static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {
   static const char *const own[] = {"cursor", "$readPreference", NULL};
   const bson_t *reply;
-  if (database_is_on_config(db)) return true; // nothing of it is on shards
+  if (database_is_on_config(db)) return true; // the shards store no part of it
   if (!primary_call(r, db, NULL, false, forward_renamed(r, "_shardsvrCheckMetadataConsistency", NULL, own), &reply,
                     err))
     return false;
@@ -144,7 +147,8 @@ static bool check_database(struct request *r, const char *db, struct findings *f
   return true;
 }
 
-// A collection whose database was not there. It is read again: both may have been dropped in between.
+// Reports a collection whose database is missing in config.databases. It reads the collection again first, because both
+// may have been dropped between the two reads.
 static bool check_hidden(struct request *r, const bson_t *collection, struct findings *f, struct error *err) {
   bson_t *finding = arena_bson(r->op->arena);
   const bson_t **still;

@@ -1,5 +1,5 @@
-// What an operator does to the whole cluster: fsync and its lock, lockInfo, checkMetadataConsistency, cluster
-// parameters.
+// The administrative commands for the whole cluster: fsync and its lock, lockInfo, checkMetadataConsistency, and
+// cluster parameters.
 #ifndef SHARDLET_MONGOS_DIAGNOSTICS_MAINTENANCE_H
 #define SHARDLET_MONGOS_DIAGNOSTICS_MAINTENANCE_H
 
@@ -7,6 +7,6 @@
 
 extern const struct command router_maintenance_commands[];
 
-void cluster_parameters_load(struct operation *op, struct router *rt); // on a failure they stay as they were
+void cluster_parameters_load(struct operation *op, struct router *rt); // Keeps the old values on failure.
 
 #endif

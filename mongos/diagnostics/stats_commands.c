@@ -16,7 +16,8 @@ struct stats_job {
   bson_t *reply;
 };
 
-// Asks every shard that has a part of the collection, without the client's scale: that is applied once, here.
+// Asks every shard that has a part of the collection. The client's `scale` is omitted, because the router applies it
+// once to the totals.
 static bool ask_all(struct stats_job *j, struct operation *op, struct router *rt, const struct placement *p,
                     struct shard_call **calls, size_t *n, struct error *err) {
   static const char *const scaled[] = {"scale", NULL};

@@ -1,4 +1,5 @@
-// aggregate over a collection: to one shard as it is, or split into a part for the shards and one for the router.
+// aggregate on a collection. The router either sends the whole pipeline to one shard, or splits it into a part for the
+// shards and a part for itself.
 #include "mongos/reads/aggregate.h"
 
 #include <string.h>
@@ -24,7 +25,7 @@ struct aggregate_job {
   bson_t *reply;
 };
 
-// The documents of $collStats say whose they are, also where the shard leaves that to the router.
+// Adds the field `shard` to a document of a stage such as $collStats, unless the shard has already set it.
 static const bson_t *name_shard(void *ctx, struct arena *scratch, const char *shard, const bson_t *doc) {
   if (shard == NULL || doc_has(doc, "shard")) return doc;
   bson_t *named = arena_bson(scratch);
@@ -56,7 +57,7 @@ static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct ro
   const bson_t *let = j->has_let ? doc_copy(a, &j->let) : NULL;
   struct pipeline *p = aggregate_parse_merger(j->r->op, a, stages, let, body, err);
   if (p == NULL) return false;
-  struct request *as = arena_memdup(a, j->r, sizeof *as); // what the pipeline reads of others has its collation
+  struct request *as = arena_memdup(a, j->r, sizeof *as); // reads of other collections inherit this body's collation
   as->body = body;
   cursor_set_pipeline(c, as, p);
   return true;
@@ -168,7 +169,7 @@ bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *let = j.has_let ? &j.let : NULL;
   if (!database_is_on_config(r->db)) {
     if (!plan_job(&j, let, err)) return false;
-  } else { // parsed there, but for what is written elsewhere
+  } else { // the config servers run it, so the router only looks for $merge or $out
     struct pipeline *p = aggregate_parse(r->op, r->op->arena, &j.stages, let, r->body, err);
     if (p != NULL) j.plan.writes = pipeline_writes(p);
   }

@@ -19,7 +19,7 @@ struct rows {
   size_t n;
 };
 
-// false: an element is no object.
+// Converts an array into rows. Returns false if an element is not an object.
 static bool rows_of_array(struct arena *a, const bson_t *array, struct rows *out) {
   out->docs = arena_alloc(a, (bson_count_keys(array) + 1) * sizeof *out->docs);
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
@@ -110,7 +110,7 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
   if (given == NULL) return false;
   if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, pipeline_writes(given), reply, err);
   struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
-  struct arena *a = cursor_arena(c); // the pipeline may go on in later batches
+  struct arena *a = cursor_arena(c); // the pipeline may continue in later batches
   const bson_t *kept = doc_copy(a, stages);
   const bson_t *let = has_let ? doc_copy(a, &let_view) : NULL;
   struct pipeline *p = aggregate_parse(r->op, a, kept, let, r->body, err);

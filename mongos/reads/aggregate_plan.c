@@ -1,4 +1,4 @@
-// What a pipeline asks of the shards, and what it leaves to the router.
+// Divides a pipeline between the shards and the router.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -19,7 +19,7 @@ static struct pipeline *parse(struct operation *op, struct arena *a, const bson_
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (vars == NULL) return NULL;
   variables_collate(vars, collation);
-  work_yields(op, variables_budget(vars), NULL, NULL); // the stages are the command's
+  work_yields(op, variables_budget(vars), NULL, NULL); // it may yield, because the command owns the stages
   struct pipeline *p = (is_part ? pipeline_parse_part : pipeline_parse)(a, stages, vars, err);
   bson_t named;
   struct optimize_options o = {.routing = routing,

@@ -11,8 +11,8 @@ struct defaults {
   const char *db, *primary; // the database that is being listed, and its primary shard
 };
 
-// The row with this _id of a collection of `config`; *row NULL: there is none. Read anew, for a router's cache may not
-// know yet what others have moved.
+// Reads the document with this _id from a collection in `config`, and sets *row to NULL if there is none. It bypasses
+// the router's cache, which may not show moves that were made through other routers.
 static bool config_row(struct request *r, const char *collection, const char *id, const bson_t **row,
                        struct error *err) {
   bson_t *filter = arena_bson(r->op->arena);
@@ -24,7 +24,7 @@ static bool config_row(struct request *r, const char *collection, const char *id
   return true;
 }
 
-// tracked NULL: it is on the database's primary shard.
+// Appends the shards that store the collection. If `tracked` is NULL, that is the database's primary shard.
 static bool append_shards(struct catalog_listing *l, const char *primary, const bson_t *tracked, bson_t *row,
                           struct error *err) {
   struct operation *op = l->r->op;

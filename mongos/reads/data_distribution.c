@@ -13,7 +13,7 @@ struct distribution_job {
   bson_t *row; // {ns, shards: [...]}
 };
 
-// Every shard is asked: one without chunks may still have orphans.
+// Targets every shard, because a shard without chunks may still have orphans.
 static struct target *all_targets(struct arena *a, const struct placement *p, const struct distribution_job *j) {
   struct target *targets = arena_alloc(a, (j->n_shards + 1) * sizeof *targets);
   for (size_t i = 0; i < j->n_shards; i++) {

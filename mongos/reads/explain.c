@@ -1,4 +1,5 @@
-// explain: asks the shards that the explained command would go to, in the form in which it would go there.
+// explain. It targets the same shards as the explained command, and sends them the command in the form that they would
+// receive.
 #include "mongos/reads/explain.h"
 
 #include <string.h>
@@ -74,7 +75,7 @@ static const char *stage_of(const struct explain_job *j, size_t n) {
   return sorts ? "SHARD_MERGE_SORT" : "SHARD_MERGE";
 }
 
-// As a shard explains a collection that it has not.
+// Appends the executionStats that a shard reports for a missing collection.
 static void append_nothing_done(bson_t *reply) {
   bson_t *stats = DOC_BEGIN(reply, "executionStats");
   bson_append_bool(stats, "executionSuccess", -1, true);
@@ -131,7 +132,7 @@ static bool explain_attempt(struct operation *op, struct router *rt, const struc
   return true;
 }
 
-// The filter of the explained command; of an update or delete that of its only statement.
+// Finds the filter of the explained command. For an update or delete, that is the filter of its only statement.
 static bool find_filter(struct explain_job *j, struct error *err) {
   const struct explainable *e = &explainable[j->kind];
   const bson_t *holder = &j->inner;
@@ -173,7 +174,7 @@ static bool prepare(struct explain_job *j, struct error *err) {
   return aggregate_plan(j->r->op, j->r->op->arena, &stages, j->has_let ? &j->let : NULL, &j->inner, &j->plan, err);
 }
 
-// {aggregate: 1}: all stages are the router's, which explain does not run.
+// Explains {aggregate: 1}. All stages belong to the router, and they are described without being run.
 static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
   struct arena *a = j->r->op->arena;
   bson_t stages, *described = arena_bson(a);

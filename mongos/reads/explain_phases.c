@@ -23,7 +23,7 @@ bool explain_has_phases(const struct explained_write *w) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct write_targeter t = {.op = w->r->op, .w = &command, .p = w->p, .scratch = scratch};
   struct batch_targeting where = {0};
-  struct error ignored; // the shards say it
+  struct error ignored; // the shards report the error
   return write_target(&t, 0, &where, &ignored) && where.alone;
 }
 
@@ -40,7 +40,7 @@ static const bson_t *explain_on(const struct explained_write *w, const struct ta
   return out;
 }
 
-// The filter of the second phase, and its shard.
+// Returns the filter of the second phase, and sets *to to its shard.
 static const bson_t *aim(const struct explained_write *w, const bson_t *sort, struct target *to, struct error *err) {
   struct arena *a = w->r->op->arena;
   bson_t *any = arena_bson(a), array_filters;
@@ -75,7 +75,7 @@ static const bson_t *with_filter(const struct explained_write *w, const bson_t *
   return command;
 }
 
-// `name` of `from`, with an inputStage.
+// Copies the field `name` of `from`, and adds `input` to it as inputStage.
 static void append_with_input(bson_t *to, const bson_t *from, const char *name, const bson_t *input) {
   bson_t own;
   if (!doc_doc(from, name, &own)) return;

@@ -1,5 +1,5 @@
-// explain of a write in two phases (mongos/writes/two_phase.h): the write on one shard, with the search on all that may
-// have the document as its inputStage.
+// Explains a two-phase write (mongos/writes/two_phase.h). The result shows the write on one shard. Its inputStage is
+// the search on all shards that may have the document.
 #ifndef SHARDLET_MONGOS_EXPLAIN_PHASES_H
 #define SHARDLET_MONGOS_EXPLAIN_PHASES_H
 
@@ -16,7 +16,8 @@ struct explained_write {
 };
 
 bool explain_has_phases(const struct explained_write *w);
-// At verbosity queryPlanner nothing is searched for: the write is shown for the first shard and an _id of null.
+// Appends the explanation. At the verbosity queryPlanner, it runs no search, and shows the write for the first shard
+// with a null _id.
 bool explain_phases(const struct explained_write *w, bson_t *reply, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-// explain: the shards' answers put together.
+// See explain.h.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -114,7 +114,8 @@ void explain_append_query(struct request *r, const char *stage, const struct sha
   bson_append_document_end(reply, stats);
 }
 
-// The router's stages, behind one that stands for its reading of the shards' cursors.
+// Appends the descriptions of the router's stages. They follow a first stage that represents its reading of the shards'
+// cursors.
 static void add_stages(struct bson_array *to, const bson_t *stages) {
   bson_iter_t field;
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {

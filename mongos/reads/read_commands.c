@@ -20,7 +20,7 @@ static bool run_get_more(struct request *r, bson_t *reply, struct error *err) {
   if (doc_has(r->body, "batchSize") && batch_size < 0) {
     return field_below(err, "batchSize", 0, batch_size);
   }
-  if (batch_size == 0) batch_size = -1; // in a getMore: no preference
+  if (batch_size == 0) batch_size = -1; // in a getMore, 0 means the default size
   const char *ns = arena_printf(r->op->arena, "%s.%s", r->db, collection);
   return router_cursor_get_more(r, iter_i64(&r->first), ns, batch_size, reply, err);
 }
@@ -54,7 +54,7 @@ static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err
   return true;
 }
 
-// --- what can read at one time ---
+// --- Commands that support snapshot reads ---
 
 static bool snapshot_find(struct request *r, bson_t *reply, struct error *err) {
   return snapshot_read(r, run_find, reply, err);

@@ -1,4 +1,4 @@
-// count and distinct: asked of every shard concerned, added up or united.
+// count and distinct. The router asks every targeted shard, and adds the counts or forms the union of the values.
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
@@ -19,7 +19,7 @@ struct read_job {
   bson_t *reply;
 };
 
-// The shards that the job's filter concerns.
+// Finds the shards that the job's filter targets.
 static bool targets_of(struct read_job *j, struct operation *op, const struct placement *p, struct target **targets,
                        size_t *n, struct error *err) {
   struct filter_spec f = {.filter = &j->filter, .options = j->r->body, .command = j->r->body, .op = j->r->op};
@@ -87,8 +87,8 @@ static int compare_distinct(const void *a, const void *b) {
   return key_compare(((const struct distinct_value *)a)->key, ((const struct distinct_value *)b)->key);
 }
 
-// The union of the shards' values, each once, ascending: also those of one shard, which gives them as it finds them.
-// Yields, because there can be a million values.
+// Appends the union of the shards' values in ascending order, without duplicates. A single shard's values are sorted
+// too, because it returns them in the order in which it finds them. Yields, because there can be a million values.
 static bool reply_union(struct operation *op, const struct collation *c, const struct shard_call *calls, size_t n,
                         bson_t *reply, struct error *err) {
   struct budget budget = {0};

@@ -1,7 +1,9 @@
-// find: to one shard as it is, or to several whose answers become one cursor.
+// find. The router either forwards it to one shard, or sends it to several shards and merges their results into one
+// cursor.
 //
-// One shard: the original body goes on with the versions added, and the reply's bytes come back with at most the cursor
-// id changed. Several: each sorts and limits for itself (limit + skip documents), the router merges.
+// A single shard gets the original body with the versions added, and its reply is returned with at most the cursor id
+// changed. With several shards, each one sorts its documents and returns up to limit + skip of them, and the router
+// merges them.
 #include "mongos/reads/read_find.h"
 
 #include <string.h>
@@ -33,7 +35,8 @@ static bool has_fields(const bson_value_t *v, bson_t *view) {
   return !bson_empty(view);
 }
 
-// A filter with $near says the order, too. Most have no such word, and are not parsed here.
+// Returns true if the filter has $near, which implies a sort by distance. A search of the filter's bytes avoids parsing
+// most filters.
 static bool is_by_distance(struct operation *op, const bson_value_t *given) {
   bson_t filter;
   if (!has_fields(given, &filter)) return false;
@@ -63,7 +66,8 @@ bool find_window_parse(struct operation *op, const bson_t *body, struct find_win
   return op_check(op, err) && memory_check(err); // The shards report other errors in the filter.
 }
 
-// With a sort the documents need their sort key along when a projection may take its fields away.
+// Appends a projection that adds $sortKey. The merge needs that key, because the client's projection may remove the
+// sort fields.
 static void append_projection(bson_t *to, const struct find_window *w) {
   bson_t *with_key = DOC_BEGIN(to, "projection");
   if (w->has_projection) bson_concat(with_key, &w->projection);
@@ -102,7 +106,7 @@ struct find_job {
   bson_t *reply;
 };
 
-// The router's own business.
+// The router handles this option itself, so it is not forwarded.
 static const char *const partial_field[] = {"allowPartialResults", NULL};
 
 static bool allows_partial(const struct find_job *j) {

@@ -9,7 +9,8 @@
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/transaction.h"
 
-// A statement of a transaction has left its session's fields with the router (transactions_enter()).
+// Adds the session's fields back to the command of a transaction's statement, because transactions_enter() has removed
+// them.
 static const bson_t *in_transaction(const struct request *r, const bson_t *command) {
   if (!r->autocommit_given) return command;
   bson_t *body = DOC_WITHOUT(r->op->arena, command, "lsid", "txnNumber", "autocommit", "readConcern");

@@ -1,5 +1,5 @@
-// Views through a router: the database's primary shard says what one stands for, and the command goes on as an
-// aggregate on that collection, wherever it is.
+// Reads of views through a router. The database's primary shard replies with the view's definition. The router then
+// runs the command as an aggregate on the underlying collection, wherever that is stored.
 #ifndef SHARDLET_MONGOS_VIEWS_H
 #define SHARDLET_MONGOS_VIEWS_H
 

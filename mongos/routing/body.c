@@ -1,4 +1,4 @@
-// What the router itself asks of a command's body.
+// See body.h.
 #include "mongos/routing/body.h"
 
 #include "common/bson/doc.h"
@@ -30,7 +30,7 @@ bool body_let(struct arena *a, const bson_t *body, const bson_t **values, struct
 bool body_filter_check(const struct request *r, const bson_t *filter, struct error *err) {
   struct budget budget = {0}; // the filter does not outlive this function
   struct match_options options = {.budget = &budget};
-  work_yields(r->op, &budget, NULL, NULL); // the body is the request's
+  work_yields(r->op, &budget, NULL, NULL); // it may yield, because the request owns the body
   if (!body_let(r->op->arena, r->body, &options.let, err)) return false;
   return match_parse(r->op->arena, filter, &options, err) != NULL;
 }

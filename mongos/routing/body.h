@@ -1,20 +1,23 @@
-// What the router itself asks of a command's body: the rest is for the shards, which parse it anyway.
+// Reads the few parts of a command's body that the router needs itself. The shards parse and check the rest.
 #ifndef SHARDLET_MONGOS_BODY_H
 #define SHARDLET_MONGOS_BODY_H
 
 #include "common/service/requests/command.h"
 
-// *out is a view of a field's document, empty when the field is missing or null. err: TypeMismatch.
+// Sets *out to a view of the field's document, or to an empty document if the field is missing or null. Fails with
+// TypeMismatch for any other type.
 bool body_document(const struct request *r, const char *field, bson_t *out, struct error *err);
 
-// The values of a body's `let`, NULL without one (common/query/expression/expression.h).
+// Evaluates the body's `let` (common/query/expression/expression.h). Sets *values to NULL if there is none.
 bool body_let(struct arena *a, const bson_t *body, const bson_t **values, struct error *err);
 
-// Whether a filter is one: asked where the collection is nowhere, so that no shard would say it.
+// Checks that a filter is valid. Call it if the database does not exist, because no shard then gets to report the
+// error.
 bool body_filter_check(const struct request *r, const bson_t *filter, struct error *err);
 
-// The command or statement with the default collation of its collection, where it says none itself: of a sharded one by
-// the routing table, of another by what a shard has answered (reply; NULL = not asked). spec NULL: an empty one.
+// Returns the command or statement `spec` with its collection's default collation, unless it has its own. A tracked
+// collection's default comes from the routing table. For any other collection, it comes from a shard's `reply`, which
+// is NULL if no shard was asked. A NULL `spec` counts as an empty document.
 struct placement;
 const bson_t *body_collated(struct arena *a, const struct placement *p, const bson_t *reply, const bson_t *spec);
 

@@ -1,4 +1,4 @@
-// getShardVersion and flushRouterConfig: looking into this router's cache, and emptying it.
+// getShardVersion shows an entry of this router's cache, and flushRouterConfig clears the cache.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -6,7 +6,7 @@
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/routing_cache.h"
 
-// What fits into a reply; a longer list of chunks is not given at all.
+// The size of the longest list of chunks that fits into a reply. A longer list is omitted.
 enum { CHUNK_LIST_MAX_BYTES = 16 * 1024 * 1024 - 64 * 1024 };
 
 struct chunk_list {
@@ -38,8 +38,8 @@ static bool database_version(struct request *r, const char *db, bson_t *reply, s
   return true;
 }
 
-// Shows what is cached, also when it is known to be old: only a collection never looked at is loaded, and with
-// `cachedOnly` not even that.
+// Shows the cached version, even if it is known to be stale. It loads the routing table only if none is cached and
+// `cachedOnly` is not set.
 static bool run_get_shard_version(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   if (!BSON_ITER_HOLDS_UTF8(&r->first)) {

@@ -1,4 +1,4 @@
-// Bodies on their way to a shard or a config server, and replies on their way back.
+// See forward.h.
 #include "mongos/routing/forward.h"
 
 #include <string.h>
@@ -11,10 +11,10 @@
 #include "common/service/requests/concern_error.h"
 #include "mongos/rw_defaults.h"
 
-// Milliseconds a metadata change may wait for its majority at least.
+// The wtimeout of a metadata change for which no client's write concern applies.
 enum { MAJORITY_WTIMEOUT_MS = 60000 };
 
-// Fields of the envelope that are renewed on every hop.
+// Returns true for the fields that each hop sets for itself, and that are therefore not forwarded.
 static bool belongs_to_hop(const char *name) {
   if (name[0] == '$') return strcmp(name, "$readPreference") != 0;
   if (name[0] == 'a') return STRING_IS_ONE_OF(name, "apiVersion", "apiStrict", "apiDeprecationErrors");

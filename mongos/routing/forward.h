@@ -1,20 +1,21 @@
-// Bodies on their way to a shard or a config server, and replies on their way back.
+// Builds the bodies that the router forwards to a shard or a config server, and copies their replies back to the
+// client.
 #ifndef SHARDLET_MONGOS_FORWARD_H
 #define SHARDLET_MONGOS_FORWARD_H
 
 #include "mongos/router.h"
 
-// Appends the fields of `body` to *to, without those that belong to the hop it arrived on ($db, gossip, versions) and
-// without those named in `drop` (ends with NULL; may be NULL itself).
+// Appends the fields of `body` to `to`. It omits the fields that apply to only one hop ($db, the gossiped cluster time
+// and the versions), and the fields in `drop`. That list ends with NULL, and may itself be NULL.
 void forward_fields(bson_t *to, const bson_t *body, const char *const *drop);
 
-// The request's body as a new document that can take more fields, in the request's arena.
+// Returns such a copy of the request's body in the request's arena. The caller may append further fields.
 bson_t *forward_body(const struct request *r, const char *const *drop);
 
-// The same with another command name (and value, when not NULL) in the place of the first field.
+// Like forward_body(), but replaces the command's name with `name`, and its value with `value` unless that is NULL.
 bson_t *forward_renamed(const struct request *r, const char *name, const bson_value_t *value, const char *const *drop);
 
-// Appends the fields of a daemon's reply to *to, without ok and gossip.
+// Appends the fields of a daemon's reply to `to`, except `ok` and the gossiped cluster time.
 void forward_reply(bson_t *to, const bson_t *reply);
 
 // Keeps the reply's operationTime for the answer to the client, if it is the latest so far.

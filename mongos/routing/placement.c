@@ -1,4 +1,4 @@
-// Where a namespace is, as this router believes.
+// Finds a namespace's location in the router's cache, and the shards that a filter targets. See placement.h.
 #include "mongos/routing/placement.h"
 
 #include <string.h>
@@ -51,7 +51,8 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
     COORDINATED_WORK(op, call_is_for_client(op) ? "creation" : NULL, db);
     if (!frozen_await(op, rt->remotes, config_primary, err)) return false;
     if (!routing_cache_create_database(op, rt->cache, db, create_database, rt, &found, &exists, err)) return false;
-    if (!exists) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db); // dropped at once
+    // Another client has already dropped it again.
+    if (!exists) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
   }
   if (!exists) return true;
   out->kind = PLACE_PRIMARY;
@@ -108,7 +109,8 @@ static const struct chunk_map *owners_of(const struct placement *p) {
   return p->past != NULL ? p->past->chunks : p->routing->chunks;
 }
 
-// A value that a filter may give for equality in its plainest form: {field: value}.
+// Returns true if {field: value} is certainly a plain equality that can be routed by its bytes. `simple` means that no
+// collation applies.
 static bool plain_value(const bson_value_t *v, bool simple) {
   switch (v->value_type) {
   case BSON_TYPE_ARRAY:
@@ -135,7 +137,8 @@ static bool may_be_always_false(const bson_t *filter) {
           memmem(data, filter->len, never, sizeof never));
 }
 
-// The common case without parsing the filter: each field of the shard key stands in it with a plain value.
+// Handles the common case without parsing the filter. Finds the chunk if the filter has a plain value for each field of
+// the shard key, and returns false otherwise.
 static bool plain_key(struct arena *a, const struct placement *p, const bson_t *filter, bool simple,
                       struct chunk *out) {
   const struct shard_key *k = placement_key(p);
@@ -184,7 +187,8 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   if (!body_let(a, f->command, &o.let, err)) return false;
   if (o.let != NULL) o.let = variables_for_targeting(a, f->command, o.let);
   if (!simple && !collation_parse(a, collation, &o.collation, err)) return false;
-  work_yields(f->op, &budget, NULL, NULL); // the routing table is held, the filter is the command's
+  // Yielding is safe, because the operation holds a reference to the routing table and the command owns the filter.
+  work_yields(f->op, &budget, NULL, NULL);
   const struct match *match = match_parse_for_targeting(a, f->filter, &o, err);
   if (match == NULL) return false;
   // MongoDB discards even an equality on the key in such a filter. An upsert needs that equality for its new document.

@@ -61,7 +61,7 @@ struct database_entry {
 struct routing_cache {
   struct loop *loop;
   struct replica_set *config;
-  struct shard_registry *shards; // is reloaded after each refresh; may be NULL
+  struct shard_registry *shards; // reloaded after each refresh; may be NULL
   struct map *collections, *databases;
   size_t existing_databases; // as of the last search for dropped ones
   int64_t stale_config_errors, wait_us, full_started, incremental_started, failed;
@@ -159,7 +159,7 @@ static void note_failure(struct routing_cache *c, struct refreshes *x, const str
   if (!call_error_is_absence(err)) return;
   x->failed = x->begun;
   c->unreachable = *err;
-  c->unreachable.extra = NULL; // lives no longer than the operation
+  c->unreachable.extra = NULL; // it points into the operation's arena
 }
 
 // --- collections ---

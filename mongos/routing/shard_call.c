@@ -1,4 +1,4 @@
-// Calls to shards and to the config servers, one or many at once, and what their failures mean to a client.
+// See shard_call.h.
 #include "mongos/routing/shard_call.h"
 
 #include <string.h>
@@ -34,7 +34,7 @@ void call_error_for_client(struct error *err, const char *shard) {
 
 void call_failure_for_client(struct error *err, const char *shard, const bson_t *reply) {
   if (!realistic_failures || reply == NULL || !error_is_network(err->code)) call_error_for_client(err, shard);
-  if (retry_label_is_withheld(err->code)) err->extra = NULL; // has the labels of the shard
+  if (retry_label_is_withheld(err->code)) err->extra = NULL; // it holds the shard's error labels
 }
 
 const bson_t *call_reply_for_client(struct arena *a, const char *shard, const bson_t *concern, const bson_t *reply) {
@@ -65,7 +65,7 @@ static struct replica_set *set_of(struct operation *op, struct router *rt, const
   // A partial read has awaited the list already. A failure here would count as the absence of the shard.
   struct replica_set *set = kind == CALL_PARTIAL_READ ? shard_registry_get(op, rt->shards, shard, err)
                                                       : shard_list_look_up(op, rt, shard, err);
-  // The routing table names a shard that was removed: older than that, hence to be read again.
+  // A routing table that names a removed shard predates the removal, so the error makes the router refresh it.
   if (set == NULL && err->code == ERR_ShardNotFound) {
     error_set(err, ERR_StaleEpoch, "shard %s is not part of the cluster any more", shard);
   }
@@ -80,7 +80,8 @@ static enum read_mode mode_of(const struct request *r, enum call_kind kind) {
   return is_read(kind) ? r->read_mode : READ_PRIMARY;
 }
 
-// A secondary answers only who says that it may be one; commands that make a body of their own leave it to this.
+// Adds the request's $readPreference if the body lacks it, as a body that the router has built does. A secondary
+// rejects a read whose read preference does not allow it.
 static void append_preference(const struct request *r, enum call_kind kind, bson_t *body) {
   if (is_read(kind) && r->has_read_preference && !doc_has(body, "$readPreference"))
     bson_append_document(body, "$readPreference", -1, &r->read_preference);
@@ -94,7 +95,8 @@ static bool call_set(struct request *r, struct operation *op, struct replica_set
   return replica_set_call(op, set, mode_of(r, kind), preference, idempotent, cmd, &call->reply, &call->host, err);
 }
 
-// Waits for a member only while some member of the set answers: an election, not a shard that is down.
+// Makes the call only while some member of the set replies. It therefore waits for an election, but not for a shard
+// that is down.
 static bool call_if_answers(struct request *r, struct operation *op, struct replica_set *set, struct shard_call *call,
                             const struct remote_command *cmd, struct error *err) {
   struct remote_command sent = *cmd;
@@ -106,18 +108,19 @@ static bool call_if_answers(struct request *r, struct operation *op, struct repl
   return error_set(err, ERR_HostUnreachable, "no member of %s answers", replica_set_name(set));
 }
 
-// Whether the command may be sent once more when it is not known what became of it.
+// Returns true if the command may be sent again after a failure that leaves its outcome unknown.
 static bool may_repeat(const struct request *r, enum call_kind kind, bool for_client) {
   if (for_client && kind == CALL_DDL && strcmp(r->name, "createIndexes") == 0) return false; // as in MongoDB
   return r->transaction == NULL && (kind != CALL_WRITE || r->has_txn_number);
 }
 
-// false with the call's error.
+// Checks that the request's transaction may make this call. On failure, it sets call->err.
 static bool transaction_allows(const struct request *r, struct shard_call *call) {
   if (call->target.shard == NULL && strcmp(call->db != NULL ? call->db : r->db, "admin") != 0)
     return error_set(&call->err, ERR_OperationNotSupportedInTransaction,
                      "Cannot run command against the config database in a transaction.");
-  // The first statement reads all again when it is routed again, but for what it asks in turn ($lookup).
+  // If the first statement is routed again, it repeats all of the transaction's reads, so it may use a newer placement.
+  // That does not apply to its nested reads, such as those of $lookup.
   bool anew = r->transaction->first_statement && r->transaction->statement == r;
   return transaction_may_route(r->transaction, call->target.placed_at, anew ? router_of(r)->clock.time : 0, &call->err);
 }
@@ -131,8 +134,8 @@ static void digest_concern_error(struct request *r, struct operation *op, struct
     operation_concern(op)->unconfirmed = (int32_t)doc_i64(&failure, "code", ERR_WriteConcernFailed);
 }
 
-// Tells the transaction what became of the call. A stale statement in a batch fails the call, because the shard has then
-// aborted the transaction with the batch's earlier statements.
+// Records the call's outcome in the transaction. A stale statement in a batch fails the call, because the shard has
+// then aborted the transaction with the batch's earlier statements.
 static void digest_in_transaction(struct transaction *t, struct arena *a, struct shard_call *call, struct error *err) {
   const char *shard = call->target.shard;
   if (call->ok && !(write_error_first(a, call->reply, err) && stale_is(err))) {
@@ -154,7 +157,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   call->reply = NULL;
   call->cursor = NULL;
   struct error err;
-  err.code = 0; // and not its kilobyte of text, with every call
+  err.code = 0; // clearing the whole struct would write a kilobyte for every call
   if (r->transaction != NULL && !transaction_allows(r, call)) return;
   if (kind == CALL_WRITE && !operation_may_write(op, &call->err)) return;
   bool allowed = r->transaction == NULL || snapshot_may_write(r, op, &call->target, &err);
@@ -194,7 +197,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   stale_log_call_ends(op, r, call, kind);
   rt->hooks->call_ends(r, op, call, kind, begun);
   if (call->reply != NULL) note_operation_time(r, call->reply);
-  if (op->arena != keep) { // a parallel branch's memory ends with it
+  if (op->arena != keep) { // a parallel branch's arena is freed when it ends
     if (call->reply != NULL) call->reply = doc_copy(keep, call->reply);
     if (call->host != NULL) call->host = arena_strdup(keep, call->host);
   }
@@ -213,8 +216,9 @@ static void run_branch(struct operation *op, size_t i, void *ctx) {
   shard_call_run(p->r, op, &p->calls[i], p->kind);
   // A partial read would wait for a silent shard until its time limit, and then have no time left for the retry.
   if (p->kind == CALL_PARTIAL_READ && !call->ok && stale_is(&call->err)) op_end_siblings(op);
-  // The error is the answer, however long the others would take. One of a stale placement or a guessed time is not:
-  // all is asked again, and what the others say of it is learnt.
+  // A failed read cancels the other calls, because its error is the result however long they take. A stale placement
+  // and a guessed snapshot time are exceptions. The read is then retried, and the router uses what the other shards
+  // report.
   if (p->kind != CALL_READ || call->ok || stale_is(&call->err)) return;
   if (call->err.code != ERR_SnapshotUnavailable || !p->r->time_is_guess) op_end_siblings(op);
 }

@@ -1,4 +1,4 @@
-// Reads at one time on all shards.
+// See snapshot.h.
 #include "mongos/routing/snapshot.h"
 
 #include <string.h>
@@ -9,18 +9,20 @@
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/transaction.h"
 
-// What this router has heard of is in it, and what others have acknowledged in this second: entries carry the second of
-// the wall clock and a number within it. Only where such a time was read shortly before are clocks ahead of that. A
-// transaction that has to see more names it by afterClusterTime, as drivers' sessions do; a read is told by the shard.
+// Chooses the end of the current second, because an entry's time consists of a wall clock second and a counter. The
+// snapshot thus includes all that this router has seen, and the writes that other routers have acknowledged in this
+// second. A shard's clock can be further ahead only if a snapshot at such a time was read shortly before. A transaction
+// that must see those writes specifies afterClusterTime, as a driver's session does. For a read outside a transaction,
+// the shard reports them.
 uint64_t snapshot_time(struct router *rt, const struct request *r) {
   uint64_t now = (uint64_t)(clock_wall_ms() / 1000) << 32 | UINT32_MAX;
   if (rt->clock.time > now) now = rt->clock.time;
   if (r->after_cluster_time > now) now = r->after_cluster_time;
-  cluster_clock_advance(&rt->clock, now); // shards believe a time that they have heard of
+  cluster_clock_advance(&rt->clock, now); // a shard accepts only a time that was gossiped to it
   return now;
 }
 
-// The request's body with that time in its readConcern.
+// Returns a copy of the body with this time as the atClusterTime of its read concern.
 static const bson_t *body_at(struct arena *a, const bson_t *body, uint64_t time, bool guess) {
   static const char *const concern_field[] = {"readConcern", NULL};
   bson_t *out = arena_bson(a), concern;
@@ -33,7 +35,7 @@ static const bson_t *body_at(struct arena *a, const bson_t *body, uint64_t time,
   return out;
 }
 
-// Where drivers look for it: in the cursor, or beside the values of distinct.
+// Adds atClusterTime where drivers look for it: inside `cursor`, or at the top level of the reply to distinct.
 static void say_time(struct arena *a, bson_t *reply, uint64_t time) {
   bson_t cursor, part, *said = arena_bson(a);
   if (!doc_doc(reply, "cursor", &cursor)) {
@@ -63,7 +65,8 @@ bool snapshot_read(struct request *r, bool (*run)(struct request *r, bson_t *rep
   bool chosen = r->at_cluster_time == 0;
   for (int n = 0;; n++) {
     uint64_t time = chosen ? snapshot_time(router_of(r), r) : r->at_cluster_time;
-    // The refusal brings the shard's clock. Once is enough: what is later than that was written during this read.
+    // A shard with later writes rejects a guessed time, and its reply advances this router's clock. Only the first
+    // attempt guesses, because any still later write is concurrent with this read.
     r->time_is_guess = chosen && n == 0;
     r->body = body_at(a, body, time, r->time_is_guess);
     if (run(r, reply, err)) {

@@ -1,15 +1,15 @@
-// Reads at one time on all shards: readConcern {level: "snapshot"} outside of transactions.
+// Reads with the read concern "snapshot" outside of transactions. All shards read at the same cluster time.
 #ifndef SHARDLET_MONGOS_SNAPSHOT_H
 #define SHARDLET_MONGOS_SNAPSHOT_H
 
 #include "mongos/routing/placement.h"
 
-// The time of a snapshot that begins now, after whatever this router has acknowledged.
+// Returns the time for a snapshot that begins now. It is not earlier than any write that this router has acknowledged.
 uint64_t snapshot_time(struct router *rt, const struct request *r);
 
-// Runs a reading command. With the level snapshot every shard is told the same time, the client's or one that is chosen
-// here, and the reply says it. A chosen one is replaced when a shard cannot serve it (any more), and once when a shard
-// has later writes, which another router may have acknowledged.
+// Runs a read command. With the level "snapshot", it sends the same time to every shard and reports it in the reply.
+// That time is the client's, or else the router chooses it. The router chooses again if a shard cannot serve its time.
+// It also does so once if a shard has later writes, because another router may have acknowledged them.
 bool snapshot_read(struct request *r, bool (*run)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
                    struct error *err);
 

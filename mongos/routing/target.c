@@ -1,4 +1,4 @@
-// Whom a command is sent to, and with which versions.
+// Builds the targets of requests. A target names a shard and the versions that the request carries.
 #include "mongos/routing/placement.h"
 
 #include "common/sharding/chunk_moves.h"

@@ -22,32 +22,32 @@
 
 enum {
   REACH_TIMEOUT_MS = 5000,
-  REOPEN_MS = 20000, // how long a source may be away
-  OPEN_MS = 500,     // an attempt has at least so long
-  REMOVED_MS = 5000, // for the first answer of a shard that may be switched off for good
-  PAUSE_MS = 100,    // before it is tried again
+  REOPEN_MS = 20000, // how long the router tries to reopen a lost source
+  OPEN_MS = 500,     // the minimum timeout of one attempt to reopen a source
+  REMOVED_MS = 5000, // the timeout for opening a removed shard, which may have been shut down for good
+  PAUSE_MS = 100,    // the pause between the attempts to reopen a source
   POLL_MS = 500,     // between two requests to an idle shard that holds back an event
-  PAST_TIME = 1,     // every log has reached it
+  PAST_TIME = 1,     // a cluster time that every log has already reached
   BEHIND_S = 10,     // the maximum lag of an idle shard's time, so that its log still contains a stream's resume point
 };
 
 static const char config_source[] = "config";
 
 struct feed {
-  const char *name;            // of the shard
-  struct replica_set *removed; // where it was, if it is none any more
-  uint64_t member_at;          // of such a shard (removed_shards.h)
+  const char *name;            // the shard's name, or config_source
+  struct replica_set *removed; // the replica set of a removed shard; otherwise NULL
+  uint64_t member_at;          // set for a removed shard (removed_shards.h)
   struct shard_stream *stream;
-  struct stream_place reached; // everything up to there is given, or in the batch
-  struct stream_place given;   // ... is given, while there is an event at hand
-  struct stream_place at;      // of that event
+  struct stream_place reached; // all events up to here have been returned or are in the batch
+  struct stream_place given;   // all events up to here have been returned; valid while the batch has an event
+  struct stream_place at;      // the position of the batch's next event
   bool has_answered;           // the last fetch() has read its log to the end, or to its next event
-  int64_t away_since_ms;       // its cursor is lost; 0 = it is not
+  int64_t away_since_ms;       // the loop time since which its cursor is lost; 0 = it is open
 };
 
 struct change_stream {
   struct router_cursor *cursor;
-  struct arena *arena;  // the cursor's
+  struct arena *arena;  // the cursor's arena
   struct arena *places; // holds the texts of the places of the feeds, and of `last`
   struct stream_spec spec;
   struct stream_output *output;
@@ -58,9 +58,9 @@ struct change_stream {
   bool is_postponed; // the feeds are not open yet; see open_or_postpone()
   struct feed **feeds;
   size_t n, cap;
-  size_t places_read;       // bytes since `places` was renewed
-  struct feed *used;        // its event was given last and is not used up yet
-  struct stream_place last; // of the last event that is
+  size_t places_read;       // the bytes allocated in `places` since it was renewed
+  struct feed *used;        // the source of the last returned event, which has not been advanced yet
+  struct stream_place last; // the position of the last event that has been consumed
 };
 
 // Returns true if the source may still have an event that precedes the event of `first`.
@@ -112,7 +112,7 @@ static bool read_event_place(struct change_stream *s, struct feed *f, struct err
   return read_place(s, &id, &f->at, err);
 }
 
-// Takes a reply's batch over, and how far the shard's log was read.
+// Loads a reply's batch, and notes how far the shard has read its log.
 static bool load(struct change_stream *s, struct feed *f, const bson_t *reply, struct error *err) {
   bson_t cursor, token;
   if (!stream_load(f->stream, s->arena, reply, err) || !read_event_place(s, f, err)) return false;
@@ -164,7 +164,8 @@ static struct replica_set *set_of(struct operation *op, struct router *rt, const
   return f->removed != NULL ? f->removed : shard_registry_get(op, rt->shards, f->name, err);
 }
 
-// set NULL: it fails, with *err as it is. reads: a first batch, which may take long.
+// Opens the source's cursor on `set`. If `set` is NULL, fails without changing *err. If `reads` is set, it also fetches
+// a first batch, which may take long.
 static bool open_feed(struct operation *op, struct change_stream *s, struct feed *f, struct replica_set *set,
                       bool reads, struct error *err) {
   if (set == NULL) return false;
@@ -188,13 +189,14 @@ static struct replica_set *read_removed(struct feed *f, const struct removed_sha
   return f->removed = shard->set;
 }
 
-// Where it was. invariant: the removed shards are read after the present ones, so that none is missed between.
+// Reopens a source at its last position. Invariant: the removed shards are read after the current ones, so that a shard
+// that is removed in between is not missed.
 static bool reopen_feed(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
   struct removed_shard *removed;
   struct error unknown = {0};
   size_t n;
   int64_t left = s->until_ms - loop_now_ms(op->loop);
-  op_deadline_in(op, left > OPEN_MS ? left : OPEN_MS, ERR_ExceededTimeLimit); // this branch's own
+  op_deadline_in(op, left > OPEN_MS ? left : OPEN_MS, ERR_ExceededTimeLimit); // applies only to this branch
   f->removed = NULL;
   struct replica_set *set = set_of(op, s->cursor->rt, f, &unknown);
   if (!removed_shards_since(op, s->cursor->rt, f->reached.ts, &removed, &n, err)) return false;
@@ -204,7 +206,7 @@ static bool reopen_feed(struct operation *op, struct change_stream *s, struct fe
   return open_feed(op, s, f, set, false, err);
 }
 
-// s->n: there is none.
+// Returns the index of the shard's feed, or s->n if there is none.
 static size_t feed_named(const struct change_stream *s, const char *shard) {
   size_t i = 0;
   while (i < s->n && (is_config(s->feeds[i]) || strcmp(s->feeds[i]->name, shard) != 0)) i++;
@@ -221,12 +223,13 @@ static struct feed *add_feed(struct change_stream *s, const char *name, const st
   return s->feeds[s->n++] = f;
 }
 
-// --- asking ---
+// --- Fetching from the sources ---
 
-// What goes on while the sources are asked: who is still waiting is told when another one has an event.
+// The state of one parallel fetch. When one source has an event, the sources that are still waiting are told to reach
+// its time.
 struct round {
   struct change_stream *s;
-  const struct feed *first; // with the event that the others are to reach; NULL = nobody has one
+  const struct feed *first; // the source of the event that the others must reach; NULL = none has an event
   struct feed **feeds;
   bool *waits;
   struct error *errors;
@@ -244,7 +247,7 @@ static void tell_reach(struct operation *op, struct change_stream *s, const stru
   BCON_APPEND(body, "$readPreference", "{", "mode", "primaryPreferred", "}");
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = REACH_TIMEOUT_MS};
   const bson_t *reply;
-  struct error ignored; // its getMore ends by itself, later
+  struct error ignored; // on failure, the getMore ends later at its own time limit
   (void)remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, &ignored);
 }
 
@@ -265,8 +268,8 @@ static bool get_more(struct operation *op, struct change_stream *s, struct feed 
   return remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, err) && load(s, f, reply, err);
 }
 
-// invariant: a round never waits for a timer once it has an event. Until one source has an event all of them are listened
-// to, and then each is made to answer, also one that has got beyond it already.
+// Fetches from one source. Invariant: once a round has an event, it never waits for a timer. All sources wait until one
+// of them has an event. Each of the others is then made to reply, even if it has already passed that event's time.
 static void ask(struct operation *op, size_t i, void *ctx) {
   struct round *r = ctx;
   struct change_stream *s = r->s;
@@ -316,7 +319,8 @@ static int64_t reopening_ms(const struct feed *f, const struct error *why) {
   return is_down && f->removed == NULL ? 0 : replica_set_search_ms();
 }
 
-// A source that is away for a moment is opened anew where it was.
+// Handles a failed source. Returns false if the failure may be temporary, so that the next fetch reopens the source at
+// its last position. Otherwise returns true and sets err.
 static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, struct error *err) {
   int64_t now = loop_now_ms(s->cursor->rt->loop);
   f->stream->id = 0;
@@ -333,7 +337,7 @@ static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, 
   return true;
 }
 
-// A shard that is none any more, and has nothing left to say (reopen_feed()).
+// Drops the feed and returns true if its shard has been removed and has no further events (reopen_feed()).
 static bool is_removed(struct change_stream *s, const struct feed *f, const struct error *why) {
   if (why->code != ERR_ShardNotFound) return false;
   size_t i = 0;
@@ -342,7 +346,8 @@ static bool is_removed(struct change_stream *s, const struct feed *f, const stru
   return true;
 }
 
-// Asks all that have nothing here, or have not got to the first event yet; but first those that have no cursor.
+// Fetches from all sources that have no event or, if `first` is set, that have not reached its event. If any of them
+// has lost its cursor, this round only reopens those.
 static bool fetch(struct operation *op, struct change_stream *s, const struct feed *first, struct error *err) {
   struct round r = {.s = s, .first = first, .feeds = arena_alloc(op->arena, s->n * sizeof *r.feeds)};
   bool opens = false;
@@ -419,7 +424,8 @@ static bool use_up(struct change_stream *s, struct error *err) {
   return read_event_place(s, f, err);
 }
 
-// A shard was added, or is none any more: with this event all of its own have been given.
+// Handles an event of config.shards. An added shard gets a feed. A removed shard loses its feed, because all of its
+// events precede this one and have been returned.
 static void follow_shards(struct change_stream *s, const struct feed *config) {
   const char *type = doc_str(&config->stream->doc, "operationType", "");
   bson_t key;
@@ -466,7 +472,9 @@ static bool next_event(struct operation *op, void *ctx, const bson_t **event, st
 
 static struct stream_place reached(const void *ctx) {
   const struct change_stream *s = ctx;
-  struct stream_place least = {0}; // what every source has given; all of them what the last event had before it
+  // The lowest position up to which a source has returned its events. The result is at least the last event's position,
+  // because all sources had reached that.
+  struct stream_place least = {0};
   for (size_t i = 0; i < s->n; i++) {
     const struct feed *f = s->feeds[i];
     struct stream_place its = f->stream->has ? f->given : f->reached;
@@ -496,12 +504,12 @@ static void open_branch(struct operation *op, size_t i, void *ctx) {
   struct round *r = ctx;
   struct error err = {0};
   struct feed *f = r->feeds[i];
-  if (f->removed != NULL) op_deadline_in(op, REMOVED_MS, ERR_ExceededTimeLimit); // this branch's own
+  if (f->removed != NULL) op_deadline_in(op, REMOVED_MS, ERR_ExceededTimeLimit); // applies only to this branch
   r->ok[i] = open_feed(op, r->s, f, set_of(op, r->s->cursor->rt, f, &err), f->removed == NULL, &err);
   if (!r->ok[i]) error_copy(&r->errors[i], &err, r->s->cursor->op->arena);
 }
 
-// All that have been shards since the stream's start.
+// Adds a feed for the config servers, and for each shard that has been in the cluster since the stream's start time.
 static bool add_feeds(struct operation *op, struct change_stream *s, struct error *err) {
   const struct stream_place *start = &s->spec.start;
   struct shard_type *shards;

@@ -1,4 +1,4 @@
-// Shards of the past. See removed_shards.h.
+// See removed_shards.h.
 #include "mongos/streams/removed_shards.h"
 
 #include "common/bson/doc.h"

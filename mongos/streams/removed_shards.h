@@ -1,8 +1,8 @@
-// A stream that is behind still needs the log of a shard that was removed since. The config servers remember where it
-// was:
+// A change stream that is behind may still need the log of a shard that has been removed. The config servers therefore
+// keep a document {_id, name, host, emptySince, memberAt} for each such shard in config.removedShards.
 //
-//   config.removedShards {_id: time of the removal, name, host, emptySince: no event of it is later,
-//                         memberAt: a time at which it was a shard}
+//   `_id` is the time of the removal. No event of the shard is later than `emptySince`, and `memberAt` is a time at
+//   which the replica set was a shard.
 #ifndef SHARDLET_MONGOS_REMOVED_SHARDS_H
 #define SHARDLET_MONGOS_REMOVED_SHARDS_H
 
@@ -11,13 +11,14 @@
 struct removed_shard {
   const char *name;
   struct replica_set *set; // lives as long as the router
-  uint64_t member_at;      // a replica set whose log begins later is another one at the same address
+  uint64_t member_at;      // if the log at this address begins later, it belongs to another replica set
 };
 
-// Those that may have events of this time or later, the one first that was removed first; in the operation's arena.
+// Lists the removed shards that may have events at or after `time`, in the order of their removal. The list lives in
+// the operation's arena.
 bool removed_shards_since(struct operation *op, struct router *rt, uint64_t time, struct removed_shard **out, size_t *n,
                           struct error *err);
-// Such a one cannot be read, for the reason in *err: that becomes ChangeStreamHistoryLost.
+// Turns *err, the reason why a removed shard cannot be read, into ChangeStreamHistoryLost.
 void removed_shard_is_lost(const char *name, struct error *err);
 
 #endif

@@ -12,10 +12,10 @@ enum { ANSWER_MS = 2000 };
 struct asking {
   struct router *rt;
   struct shard_type *shards;
-  const char *ns; // NULL: more than a collection is watched
-  bool written;   // ... through this router, right now
+  const char *ns; // NULL if the stream watches a database or the cluster
+  bool written;   // a write to `ns` is running on this router
   uint64_t time;
-  uint64_t *applied; // by each shard, as far as it is known
+  uint64_t *applied; // each shard's last applied time, as far as it is known
 };
 
 static bool look_for_write(void *ctx, struct operation *op) {
@@ -28,7 +28,7 @@ static bool look_for_write(void *ctx, struct operation *op) {
 
 static bool ask(struct operation *op, struct asking *x, size_t i, const bson_t *body, const bson_t **reply) {
   struct error ignored;
-  op_deadline_in(op, ANSWER_MS, ERR_ExceededTimeLimit); // this branch's own
+  op_deadline_in(op, ANSWER_MS, ERR_ExceededTimeLimit); // applies only to this branch
   struct replica_set *set = shard_registry_at(x->rt->shards, x->shards[i].host, &ignored);
   return set != NULL && replica_set_call_primary(op, set, "admin", body, 0, true, reply, &ignored);
 }
@@ -39,7 +39,7 @@ static void ping(struct operation *op, size_t i, void *ctx) {
   const bson_t *reply;
   bson_t *body = doc_of_int32(op->arena, "ping", 1);
   if (!ask(op, x, i, body, &reply))
-    x->applied[i] = UINT64_MAX; // it is not asked a second time
+    x->applied[i] = UINT64_MAX; // reach() skips this shard
   else if (doc_timestamp(reply, "operationTime", &x->applied[i]) && x->applied[i] > x->time)
     x->time = x->applied[i];
 }
@@ -56,7 +56,7 @@ static void reach(struct operation *op, size_t i, void *ctx) {
 
 uint64_t present_time(struct request *r) {
   struct asking x = {.rt = router_of(r), .ns = r->ns, .time = router_of(r)->clock.time};
-  struct error ignored; // opening the stream will meet it again
+  struct error ignored; // opening the stream reports the same error
   size_t n;
   if (r->after_cluster_time > x.time) x.time = r->after_cluster_time;
   if (x.ns != NULL) operations_each(x.rt->loop, look_for_write, &x);

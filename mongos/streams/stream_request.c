@@ -24,7 +24,7 @@ bool stream_request_parse(struct request *r, struct arena *a, const bson_t *stag
          error_set(err, NO_MIGRATION_EVENTS, "Change streams from mongos may not show migration events");
 }
 
-// The shards give events; all other stages are the router's.
+// The shards run only the first stage, which produces the events. The router runs all others.
 static struct pipeline_split split_stages(struct arena *a, const bson_t *stages) {
   bson_t *shards = arena_bson(a), *sort = arena_bson(a);
   struct bson_array merger = {.bson = arena_bson(a)};

@@ -14,7 +14,7 @@ enum { COMMIT_ATTEMPTS = 4 };
 
 struct own_session {
   uint8_t id[16];
-  int64_t number; // of its last transaction
+  int64_t number; // the txnNumber of its last transaction
   struct own_session *next;
 };
 

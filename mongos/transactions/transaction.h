@@ -43,7 +43,7 @@ struct transaction {
   const char *recovery_shard; // the first shard that has written, which coordinates the commit; NULL = none
   uint64_t pinned_to;         // the connection whose closing aborts it (load_balancer.h); 0 = none
   bool majority_waits;        // a participant may not satisfy w: "majority" with the commit alone
-  uint64_t event_time;        // of its commit, for a repeated commit (common/net/loop/event_time.h)
+  uint64_t event_time;        // the event time of its commit, for a repeated commit (common/net/loop/event_time.h)
   bool lost_statement;        // a statement has failed without the mutex, so the holder of the mutex must abort it
   // The request that routes the running statement. It is the client's, or the nested one that reads a view's collection.
   const struct request *statement;

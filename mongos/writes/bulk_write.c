@@ -1,4 +1,4 @@
-// bulkWrite through a router: each of its batches is routed as any other (common/service/requests/bulk_write.h).
+// bulkWrite on a router. Each of its batches is routed like an ordinary write (common/service/requests/bulk_write.h).
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -17,7 +17,7 @@ static const bson_t *base_for(struct bulk *b, const struct bulk_op *op, const ch
   return base;
 }
 
-// late: takes the errors of its write concern.
+// Runs the `n` operations from `from` on as one write. `late` collects the write concern errors.
 static bool run_batch(struct bulk *b, size_t from, size_t n, struct write_result *late, struct error *err) {
   struct arena *a = b->r->op->arena;
   const struct bulk_op *first = &b->ops[from];
@@ -54,7 +54,7 @@ static bool run_batch(struct bulk *b, size_t from, size_t n, struct write_result
   return true;
 }
 
-// Databases come first: one that cannot be is an error before anything is written.
+// Creates all databases first, so that an invalid one fails the command before anything is written.
 static bool make_databases(struct bulk *b, struct error *err) {
   for (size_t i = 0; i < b->n_ns; i++) {
     struct placement ignored;

@@ -1,4 +1,4 @@
-// What is done of a statement that changes many documents.
+// See coverage.h.
 #include "mongos/writes/coverage.h"
 
 #include <string.h>
@@ -24,7 +24,7 @@ void coverage_add(struct coverage **c, struct arena *a, struct chunk_map *m, con
   arena_on_free(a, release_map, m);
 }
 
-// --- ranges, ascending; their keys are the maps' ---
+// --- Ascending lists of ranges, whose keys point into the chunk maps ---
 
 struct range {
   struct key min, max;
@@ -48,7 +48,7 @@ static void add_range(struct ranges *l, struct range r) {
 struct selection {
   const char *shard;
   struct ranges ranges;
-  struct key last; // the upper bound of all
+  struct key last; // the upper bound of the whole key space
 };
 
 static bool select_own(void *ctx, const struct chunk *c) {
@@ -62,7 +62,7 @@ struct subtraction {
   const char *shard;
   struct range from;
   struct ranges left;
-  bool any; // something was taken away
+  bool any; // at least one range was subtracted
 };
 
 static bool subtract_chunk(void *ctx, const struct chunk *c) {
@@ -77,7 +77,7 @@ static bool subtract_chunk(void *ctx, const struct chunk *c) {
   return true;
 }
 
-// true: some of them were done.
+// Removes the ranges that `done` has finished from the list. Returns true if it has removed any.
 static bool subtract(struct ranges *l, const struct covered *done) {
   struct subtraction s = {.shard = done->shard, .left = {.arena = l->arena}};
   for (size_t i = 0; i < l->n; i++) {
@@ -92,7 +92,7 @@ static void append_key(bson_t *to, const char *name, struct key k) {
   bson_append_binary(to, name, -1, BSON_SUBTYPE_BINARY, k.data, (uint32_t)k.len);
 }
 
-// As common/node/crud/write_batch.h has them.
+// Returns the ranges in the format of common/node/crud/write_batch.h.
 static bson_t *ranges_document(const struct selection *s) {
   struct bson_array array = {.bson = arena_bson(s->ranges.arena)};
   for (size_t i = 0; i < s->ranges.n; i++) {
@@ -108,7 +108,8 @@ static bool same_key(const struct chunk_map *a, const struct chunk_map *b) {
   return b != NULL && shard_key_equal_patterns(chunk_map_key(a)->pattern, chunk_map_key(b)->pattern);
 }
 
-// Ranges of another key cannot be subtracted: the shard looks at each document.
+// Appends ranges that were finished under another shard key. They cannot be subtracted from the current ranges, so the
+// shard tests each document against them.
 static void append_done(struct bson_array *array, struct arena *a, const struct covered *done) {
   struct selection s = {.shard = done->shard, .ranges = {.arena = a}};
   chunk_map_all(done->map, select_own, &s);

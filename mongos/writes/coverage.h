@@ -1,9 +1,9 @@
-// What is done of a statement that changes many documents, when some shards executed it and others have to be asked
-// again by newer placement, in which ranges may have moved between them.
+// Tracks the finished ranges of a multi-document statement. Some shards may execute the statement while others reject
+// it as stale. Those get it again under a newer placement, in which ranges may have moved between the shards.
 //
-// Invariant: a shard that executed the statement has reached each document of the ranges that were its own by the
-// routing table of that round (shardd/metadata/long_writes.h keeps them there meanwhile). So each range is done by one
-// shard, whoever has it later, and whatever the shard key is by then.
+// Invariant: a shard that has executed the statement has reached every document of the ranges that it owned in that
+// round's routing table, because shardd/metadata/long_writes.h keeps them there meanwhile. Each range is therefore
+// processed by exactly one shard, even if its owner or the shard key changes later.
 #ifndef SHARDLET_MONGOS_COVERAGE_H
 #define SHARDLET_MONGOS_COVERAGE_H
 
@@ -12,10 +12,11 @@
 
 struct coverage;
 
-// `shard` executed the statement, routed by m. *c NULL: the first one. Lives in `a`.
+// Records that `shard` has executed the statement under the routing table `m`. If *c is NULL, creates the coverage in
+// `a`.
 void coverage_add(struct coverage **c, struct arena *a, struct chunk_map *m, const char *shard);
-// Leaves out the targets that have nothing left to do, and says of the others what is left (batch_targeting.only),
-// where that is not all that they have by m. m NULL: the collection is not tracked any more.
+// Removes the targets that have no unfinished range. If only some of a target's ranges in `m` are unfinished, lists
+// them in batch_targeting.only. `m` is NULL if the collection is no longer tracked.
 void coverage_restrict(const struct coverage *c, struct arena *a, const struct chunk_map *m, struct batch_targeting *t);
 
 #endif

@@ -1,4 +1,4 @@
-// findAndModify: to the one shard that can have the document, or in two phases (two_phase.h).
+// findAndModify. It goes to the one shard that can have the document, or else it runs in two phases (two_phase.h).
 #include "common/bson/doc.h"
 #include "common/query/time_series.h"
 #include "mongos/routing/body.h"
@@ -31,7 +31,7 @@ static bool ask(const struct modify_job *j, const struct target *target, bson_t 
   return call.ok;
 }
 
-// The client's command with another query, and what belongs to an upsert only where `update` is the new document.
+// Returns the client's command with another query. It is an upsert only if `update`, the new document, is not NULL.
 static bson_t *with_query(const struct modify_job *j, const bson_t *query, const bson_t *update, bool begins) {
   static const char *const queried[] = {"query", "upsert", NULL};
   static const char *const inserted[] = {"query", "upsert", "update", "arrayFilters", "sort", NULL};
@@ -114,7 +114,7 @@ static bool one_attempt(const struct modify_job *j, const struct placement *p, c
     }
     const bson_t *query = two_phase_filter(j->r->op->arena, &j->query, &d);
     if (!ask(j, &d.target, with_query(j, query, NULL, false), &reply, err)) return false;
-    if (!touched_something(reply)) reply = NULL; // changed between the phases
+    if (!touched_something(reply)) reply = NULL; // the document has changed between the phases
   }
   if (reply != NULL)
     forward_reply(j->reply, reply);

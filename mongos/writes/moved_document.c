@@ -1,4 +1,4 @@
-// Updates after which the document belongs to another shard.
+// See moved_document.h.
 #include "mongos/writes/moved_document.h"
 
 #include <string.h>
@@ -12,14 +12,15 @@
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_error.h"
 
-// A write outside of a transaction waits for who has the document; one that has to be repeated waits as long by pauses.
+// A write outside a transaction would wait for the holder of its document. The internal transaction fails on such a
+// conflict instead, so the router imitates the wait by retrying with pauses.
 enum { TRIES = 200, PAUSE_DOUBLINGS = 7, MOST_LOST = 3 };
 
 void moved_expect(const struct request *r, bson_t *body) {
   if (r->transaction != NULL) bson_append_bool(body, "takesMoved", -1, true);
 }
 
-// --- the second half ---
+// --- Inserting the document on its new owner ---
 
 struct arrival {
   struct request *r;
@@ -31,7 +32,7 @@ struct arrival {
 static bson_t *insert_body(const struct arrival *x) {
   bson_t *body = arena_bson(x->r->op->arena), ids;
   bson_append_utf8(body, "insert", -1, strchr(x->ns, '.') + 1, -1);
-  bson_append_bool(body, "bypassDocumentValidation", -1, true); // the first shard has done that, for an update
+  bson_append_bool(body, "bypassDocumentValidation", -1, true); // the first shard has validated the update
   bson_append_bool(body, "bypassEmptyTsReplacement", -1, true);
   bson_append_document(body, "recordedAs", -1, &x->answer);
   if (!x->r->has_txn_number) return body;
@@ -60,12 +61,13 @@ static bool insert_once(const struct arrival *x, const struct placement *p, stru
     return false;
   }
   if (write_error_first(a, call.reply, err)) return false;
-  // Executed before, but the first shard did not know of it: so it has deleted another document.
+  // If the insert is a retry although the first shard had no record of the statement, that shard has now deleted a
+  // second document.
   return !reply_is_retried(call.reply) ||
          error_set(err, ERR_WriteConflict, "the document that changes its shard was moved by another attempt");
 }
 
-// In the request's transaction, which has deleted the document.
+// Inserts the document in the request's transaction, which has deleted it on its previous shard.
 static bool insert(struct arrival *x, struct error *err) {
   struct router *rt = router_of(x->r);
   for (int n = 0;; n++) {
@@ -108,7 +110,7 @@ static bool take_over(struct request *r, const struct shard_call *call, const ch
   return insert(&x, err);
 }
 
-// --- a transaction of the router's own ---
+// --- Moving the document in an internal transaction ---
 
 static bson_t *body_again(struct arena *a, const bson_t *sent) {
   bson_t *body = arena_bson(a);
@@ -128,7 +130,8 @@ static void add_concern(struct arena *a, struct shard_call *call, const bson_t *
   call->reply = reply;
 }
 
-// false with err: nothing was written, or that is not known.
+// Repeats the rejected call in an internal transaction. If it fails, either nothing was written or the outcome is
+// unknown.
 static bool run_in_transaction(struct request *r, const struct shard_call *refused, const char *ns, int32_t stmt_id,
                                struct shard_call *out, struct error *err) {
   struct arena *a = r->op->arena;
@@ -141,7 +144,7 @@ static bool run_in_transaction(struct request *r, const struct shard_call *refus
   moved_expect(r, out->body);
   shard_call_run(r, r->op, out, CALL_WRITE);
   if (!out->ok) *err = out->err;
-  if (out->ok && doc_has(out->reply, "writeErrors")) { // the statement's own: the caller reads them
+  if (out->ok && doc_has(out->reply, "writeErrors")) { // the caller reports these errors of the statement
     (void)write_error_first(a, out->reply, err);
     own_transaction_abort(t, err);
     return true;

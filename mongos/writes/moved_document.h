@@ -1,19 +1,22 @@
-// Updates after which the document belongs to another shard, for its shard key has another value.
+// Handles an update that changes a document's shard key so that it belongs to another shard.
 //
-//   in a transaction    its shard deletes the document and hands out the new one, which is inserted where it belongs
-//   a retryable write   its shard refuses it and changes nothing; the statement goes there again, in a transaction that
-//                       the router begins by itself
-//   otherwise           its shard refuses it for good
+//   - In a transaction, the shard deletes the document and returns its new version, which the router inserts on the new
+//     owner.
+//   - For a retryable write, the shard rejects the update without a change. The router then sends it again in an
+//     internal transaction.
+//   - In any other case, the shard's rejection is final.
 //
-// invariant: the document is deleted in one place and inserted in the other by one transaction, or neither.
+// Invariant: one transaction both deletes the document on one shard and inserts it on the other, or neither happens.
 #ifndef SHARDLET_MONGOS_MOVED_DOCUMENT_H
 #define SHARDLET_MONGOS_MOVED_DOCUMENT_H
 
 #include "mongos/routing/shard_call.h"
 
-// Only for a command of one statement. Before its call: says to the shard that the new document is looked after.
+// Tells the shard that the router will insert a moved document. Call it before the call, and only for a command with
+// one statement.
 void moved_expect(const struct request *r, bson_t *body);
-// After it: does what is left. The call's outcome is that of the whole then. false: the document could not move.
+// Completes the move after the call, if one is needed. The call then holds the outcome of the whole update. Returns
+// false if the document could not be moved.
 bool moved_settle(struct request *r, struct shard_call *call, const char *ns, int32_t stmt_id);
 
 #endif

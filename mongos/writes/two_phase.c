@@ -1,4 +1,4 @@
-// Single writes whose filter does not say where the document is: the phases, which findAndModify uses as well.
+// The steps of a two-phase write, which update, delete and findAndModify share. See two_phase.h.
 #include "mongos/writes/two_phase.h"
 
 #include <string.h>
@@ -24,7 +24,8 @@
 
 enum { ATTEMPTS_MAX = 30, PAUSE_MS = 4, PAUSE_DOUBLINGS = 6 };
 
-// Later ones are greater, whichever router begins them.
+// Returns a number for a new attempt. It is based on the wall clock, so that a later attempt gets a higher number on
+// any router.
 static int64_t new_number(void) {
   enum { PER_MS = 100000 };
   return clock_wall_ms() * PER_MS + (int64_t)(random_u64() % PER_MS);
@@ -40,7 +41,7 @@ void attempt_append(const struct attempts *x, bool begins, bson_t *body) {
   if (begins) bson_append_bool(body, "attemptBegins", -1, true);
 }
 
-// The pauses are long enough, after some tries, for one of two attempts to come to its end.
+// The random pauses grow with each try, until one of two competing attempts has time to finish.
 bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
   if (err->code != ERR_WriteConflict || err->extra == NULL || !doc_has(err->extra, "newerAttempt")) return false;
   int64_t newer = doc_i64(err->extra, "newerAttempt", 0);
@@ -124,7 +125,7 @@ static bool first_document(const bson_t *reply, bson_t *doc) {
   return array_next_doc(&batch, doc);
 }
 
-// {_id, shard key} with dotted names for dotted paths, as conditions of a filter take them.
+// Returns {_id, shard key fields} of the document. A nested field has its dotted path as its name, as in a filter.
 static const bson_t *key_of(struct arena *a, const struct shard_key *k, const bson_t *doc) {
   bson_t *key = arena_bson(a);
   bson_value_t v;
@@ -208,8 +209,9 @@ const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter) {
 
 // --- upsert ---
 
-// {_id, key, $nor: [{}]}: names the document to insert, and matches none that is there already: that one must lead to
-// DuplicateKey, for the client's filter did not match it.
+// Returns the filter {_id, key, $nor: [{}]}, which names the document to insert but matches nothing. An existing
+// document with that _id must cause DuplicateKey instead of being replaced, because the client's filter did not match
+// it.
 static const bson_t *upsert_filter(struct arena *a, const struct shard_key *k, const bson_t *doc) {
   bson_t *filter = arena_bson(a), nor, empty = BSON_INITIALIZER;
   append_equalities(filter, key_of(a, k, doc));
@@ -222,7 +224,8 @@ static const bson_t *upsert_filter(struct arena *a, const struct shard_key *k, c
 static const struct match *parse_filter(struct arena *a, const struct filter_spec *f, struct match_options *o,
                                         struct error *err) {
   *o = (struct match_options){.budget = arena_zalloc(a, sizeof(struct budget))};
-  work_yields(f->op, o->budget, NULL, NULL); // the routing table is held, the update is the command's
+  // Yielding is safe, because the operation holds a reference to the routing table and the command owns the update.
+  work_yields(f->op, o->budget, NULL, NULL);
   if (!body_let(a, f->command, &o->let, err)) return NULL;
   if (f->options != NULL && !collation_of(a, f->options, &o->collation, err)) return NULL;
   return match_parse(a, f->filter, o, err);

@@ -1,12 +1,15 @@
-// Single writes whose filter does not say where the document is: first find one, then write to its shard.
+// Single-document writes whose filter does not determine the shard. The router first finds a matching document, and
+// then writes to its shard. The steps are:
 //
-//   probe    with a txnNumber: every shard is asked whether it executed this statement before (a retry must not choose
-//            another document): the same statement with a filter that nothing matches, answered from the record. This
-//            begins an attempt (common/node/sessions/attempts.h): earlier ones that are still at work change nothing
-//            any more, and are told to begin again.
-//   find     {_id, shard key} of one matching document
-//   write    to its shard, with the client's filter and that _id and key: if it no longer matches, find again
-//   upsert   when nothing matched: the new document is made here and written to the shard that owns its key
+//   - Probe. If the write has a txnNumber, the router asks every shard whether it has already executed the statement,
+//     because a retry must not choose another document. The probe is the same statement with a filter that matches
+//     nothing, so a shard that has the record replies from it. The probe also begins an attempt
+//     (common/node/sessions/attempts.h). Earlier attempts that are still running can then change nothing, and must
+//     start again.
+//   - Find. The router reads the _id and the shard key of one matching document.
+//   - Write. It sends the statement to that document's shard, with the client's filter and that _id and key. If the
+//     document no longer matches, it repeats the find.
+//   - Upsert. If nothing matches, the router builds the new document and sends it to the shard that owns its key.
 //
 // If a majority write can wait for lagging secondaries, the first probe must not wait, because the write would not be
 // applied meanwhile. If no write follows, a second probe waits for the write concern instead.
@@ -19,7 +22,7 @@
 
 enum { TWO_PHASE_TRIES = 20 };
 
-// One matching document's place.
+// The location of one matching document.
 struct found_document {
   bool found;
   const bson_t *key;    // {_id: ..., <shard key fields>}
@@ -28,12 +31,13 @@ struct found_document {
 
 // The attempts of one retryable write.
 struct attempts {
-  int64_t number; // of the present one; 0 = the write is not retryable
+  int64_t number; // the number of the current attempt; 0 = the write is not retryable
   int tries;
 };
 void attempt_begin(struct attempts *x, const struct request *r);
 void attempt_append(const struct attempts *x, bool begins, bson_t *body);
-// Whether err says that another attempt has begun since. Then begins the next one, after a pause. false: err stands.
+// If err says that a newer attempt has begun, pauses, begins the next attempt and returns true. Returns false if the
+// caller must report err.
 bool attempt_again(struct attempts *x, struct request *r, struct error *err);
 
 // Returns true if the request has the write concern "majority", outside a transaction.
@@ -46,19 +50,21 @@ bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe);
 // Returns the command that both phases must use. If the filter is random, it is a copy with a seed in its `let`.
 const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter);
 
-// sort NULL = any. command: the document whose let, collation and readConcern-free options apply.
+// Finds one matching document. It is the first in the order `sort`, or any if `sort` is NULL. The find uses the `let`
+// of f->command, and the collation and hint of f->options.
 bool two_phase_find(struct request *r, const struct placement *p, const struct filter_spec *f, const bson_t *sort,
                     struct found_document *out, struct error *err);
-// What that sends to the shards.
+// Returns the find command that two_phase_find() sends to the shards.
 const bson_t *two_phase_find_command(struct arena *a, const struct placement *p, const struct filter_spec *f,
                                      const bson_t *sort);
 
-// {$and: [filter, {_id: {$eq: ..}, key: {$eq: ..}...}]}
+// Returns the filter of the write: {$and: [filter, {_id: {$eq: ..}, key: {$eq: ..}...}]}.
 const bson_t *two_phase_filter(struct arena *a, const bson_t *filter, const struct found_document *d);
 // Returns a filter that matches nothing and can replace the client's `filter` in its statement.
 const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter);
 
-// Whether `holder`'s update, in `field`, is one: asked where nothing matched, so that no shard would say it.
+// Checks that the update in `field` of `holder` is valid. Call it if nothing has matched, because no shard then gets to
+// report the error.
 bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder, const char *field,
                             struct error *err);
 
@@ -66,7 +72,7 @@ bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const 
 // the client's filter together with `upsert`. May yield.
 bool two_phase_check_filter(struct arena *a, const struct filter_spec *f, bool upsert, struct error *err);
 
-// The document that an upsert inserts, the filter {_id, shard key} that names it, and where it belongs.
+// The document that an upsert inserts, its filter {_id, shard key}, and the shard that owns it.
 struct upsert_document {
   const bson_t *doc, *filter;
   struct target target;
@@ -78,7 +84,8 @@ bool two_phase_upsert(struct arena *a, const struct placement *p, const struct f
 // Whether a shard's reply is from its record of an earlier execution of the same statement.
 bool reply_is_retried(const bson_t *reply);
 
-// A statement of an update or delete command. Adds what became of it to *out; false: it failed (maybe as stale).
+// Runs a statement of an update or delete command in two phases, and adds its result to *out. Returns false on failure,
+// which may be a stale version error.
 bool two_phase_write(struct request *r, const struct write_command *w, size_t op, const struct placement *p,
                      struct write_result *out, struct error *err);
 

@@ -18,7 +18,8 @@ struct two_phase {
   struct attempts attempts;
 };
 
-// The client's statement with another filter, and an upsert only where `upsert` says so.
+// Returns the client's statement with another filter, and with another update unless `update` is NULL. It is an upsert
+// only if `upsert` is set.
 static const bson_t *statement_with(const struct two_phase *t, const bson_t *filter, const bson_t *update,
                                     bool upsert) {
   bson_t *to = arena_bson(t->r->op->arena);
@@ -49,7 +50,7 @@ static void make_sequence(const struct two_phase *t, const bson_t *statement, st
       .name = write_statements_field(t->w->kind), .data = bson_get_data(statement), .len = statement->len, .count = 1};
 }
 
-// Sends one statement to one shard. false: it failed, as a whole or by its own error.
+// Sends one statement to one shard. Returns false if the command has failed or the statement has a write error.
 static bool send_statement(const struct two_phase *t, const struct target *target, const bson_t *statement,
                            const bson_t **reply, struct error *err) {
   struct sequence sequence;
@@ -146,7 +147,7 @@ static bool one_attempt(const struct two_phase *t, size_t op, struct write_resul
     const bson_t *filter = two_phase_filter(r->op->arena, &t->q.filter, &d);
     if (!send_statement(t, &d.target, statement_with(t, filter, NULL, false), &reply, err)) return false;
     shard = d.target.shard;
-    if (doc_i64(reply, "n", 0) == 0) reply = NULL; // changed between the phases
+    if (doc_i64(reply, "n", 0) == 0) reply = NULL; // the document has changed between the phases
   }
   if (reply != NULL) write_result_add(out, reply, &op, 1, shard);
   return true;

@@ -1,17 +1,17 @@
-// Which statements of a client's batch go to which shard, round by round.
+// See write_batch.h.
 #include "mongos/writes/write_batch.h"
 
 #include <string.h>
 
 #include "common/base/memory_shares.h"
 
-// What a statement takes in a child besides its own bytes: an array element's type and key, with a retryable write also
-// that of its stmtId. An unordered child's reply may hold an error for each of its statements.
+// The overhead of a statement in a child batch. It needs an array element's type and key, and in a retryable write also
+// an element for its stmtId. The reply to an unordered child may hold an error for each statement.
 enum { ELEMENT_BYTES = 7, STMT_ID_BYTES = 4 + 7, ERROR_BYTES = 272 };
 
 enum {
-  ROUNDS_WITHOUT_PROGRESS = 5, // in a row, by a placement that was tried before
-  ROUNDS_WITHOUT_END = 40,     // in a row by whatever placement; most of them wait a second
+  ROUNDS_WITHOUT_PROGRESS = 5, // the limit on consecutive rounds without progress under the same placement
+  ROUNDS_WITHOUT_END = 40,     // the limit under any placements; most of these rounds wait a second
 };
 
 struct batch *batch_new(struct arena *a, bool ordered, bool retryable, size_t n) {
@@ -129,9 +129,9 @@ bool batch_next(struct batch *b, struct arena *a, batch_target_fn target, batch_
     if (b->ops[op].state != WRITE_READY) continue;
     struct batch_targeting t = {0};
     if (!target(ctx, op, &t, &err)) {
-      if (b->ordered && round->n > 0) return true; // what comes before it is sent first
+      if (b->ordered && round->n > 0) return true; // the earlier statements are sent first
       any = true;
-      if (!fail(ctx, op, &err)) return true; // it is to be routed again, from newer placement
+      if (!fail(ctx, op, &err)) return true; // the next round routes it with a newer placement
       batch_fail(b, op);
       if (b->ordered) return true;
       continue;

@@ -15,7 +15,7 @@ static bool in_one_piece(const struct write_statement *s, const struct batch_chi
   return true;
 }
 
-// The statements with what is left to do of them.
+// Returns the child's statements, each with the ranges that remain for it in `onlyRanges`.
 static const struct write_statement *restricted(struct arena *a, const struct write_statement *s,
                                                 const struct batch_child *c) {
   struct write_statement *out = arena_alloc(a, c->n * sizeof *out);
@@ -32,7 +32,8 @@ static const struct write_statement *restricted(struct arena *a, const struct wr
   return out;
 }
 
-// The child's statements as a section: the client's own bytes when they stand together there, else copied together.
+// Builds the message section with the child's statements. It points to the client's own bytes if the statements are
+// adjacent there, and otherwise to a copy.
 static void child_sequence(const struct execution *x, const struct batch_child *c, struct sequence *out) {
   const struct write_statement *s = x->w->statements;
   *out = (struct sequence){.name = write_statements_field(x->w->kind), .count = c->n};
@@ -55,7 +56,7 @@ static void child_sequence(const struct execution *x, const struct batch_child *
   }
 }
 
-// A shard numbers statements by their place, so only other numbers have to be said.
+// Returns true if the statement ids differ from the statements' positions in the child, which a shard uses by default.
 static bool needs_stmt_ids(const struct execution *x, const struct batch_child *c) {
   for (size_t i = 0; i < c->n; i++) {
     if (x->w->statements[c->ops[i]].stmt_id != (int32_t)i) return true;
@@ -72,7 +73,8 @@ static bool any_only_one(const struct execution *x, const struct batch_child *c)
 
 static bson_t *child_body(const struct execution *x, const struct batch_child *c) {
   bson_t *body = doc_clone(x->r->op->arena, x->w->base);
-  // The shard says of each statement whether it found a document (common/node/crud/write_batch.h).
+  // `matchedOf` makes the shard report for each statement whether it has found a document
+  // (common/node/crud/write_batch.h).
   if (any_only_one(x, c)) bson_append_int64(body, "matchedOf", -1, (int64_t)c->n);
   if (x->w->kind == WRITE_UPDATE && x->w->alone) moved_expect(x->r, body);
   if (!x->r->has_txn_number || !needs_stmt_ids(x, c)) return body;

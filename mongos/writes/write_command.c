@@ -1,4 +1,4 @@
-// Reading a client's insert, update or delete: statements stay the bytes they arrived as.
+// Parses a client's insert, update or delete. The statements remain the bytes that the client has sent.
 #include "mongos/writes/write_command.h"
 
 #include "common/bson/doc.h"
@@ -7,11 +7,12 @@
 
 enum { STATEMENTS_MAX = MESSAGE_MAX_STATEMENTS };
 
-// A statement's number for retries: its place, unless the client (another router) numbers them itself.
+// Assigns the statement ids that identify retries. A statement's id is its position, unless the client, such as another
+// router, sends its own ids.
 static bool number_statements(struct request *r, struct write_command *w, struct error *err) {
   bson_t ids;
   uint64_t from = (uint64_t)doc_i64(r->body, "stmtId", 0);
-  for (size_t i = 0; i < w->n; i++) w->statements[i].stmt_id = (int32_t)(from + i); // may wrap, clients choose
+  for (size_t i = 0; i < w->n; i++) w->statements[i].stmt_id = (int32_t)(from + i); // the client's id may wrap
   if (!doc_doc(r->body, "stmtIds", &ids)) return true;
   if (bson_count_keys(&ids) != w->n) {
     return error_set(err, ERR_InvalidLength,
@@ -26,8 +27,8 @@ static bool number_statements(struct request *r, struct write_command *w, struct
   return true;
 }
 
-// What children repeat of the command: all but statements and their numbers. An unacknowledged write is acknowledged
-// between router and shard.
+// Returns the part of the command that each child batch repeats, which is all but the statements and their ids. It also
+// omits w: 0, because the router needs the shards' replies.
 static const bson_t *base_of(struct request *r, enum write_kind kind) {
   const char *const with_concern[] = {write_statements_field(kind), "stmtIds", "stmtId", NULL};
   const char *const without_concern[] = {write_statements_field(kind), "stmtIds", "stmtId", "writeConcern", NULL};

@@ -1,4 +1,5 @@
-// insert, update and delete as a router sees them: statements as bytes, and what became of them.
+// The router's representation of insert, update and delete. It keeps the statements as raw bytes, and collects their
+// results.
 #ifndef SHARDLET_MONGOS_WRITE_COMMAND_H
 #define SHARDLET_MONGOS_WRITE_COMMAND_H
 
@@ -17,17 +18,17 @@ struct write_command {
   const char *db, *coll, *ns;
   bool ordered;
   bool creates; // an insert or an upsert is among the statements
-  bool alone;   // one statement is all that the client's command has
+  bool alone;   // the client's command has only one statement
   bool follows; // earlier statements of the client's bulkWrite have run
   struct write_statement *statements;
   size_t n;
-  const bson_t *base; // the command without its statements: what every child repeats
+  const bson_t *base; // the command without its statements, which every child batch repeats
 };
 
 struct write_error {
   size_t index;
   struct error error;
-  bson_t *causes; // an array, where shards have refused the statement for several reasons; else NULL
+  bson_t *causes; // an array if shards have rejected the statement for different reasons; otherwise NULL
 };
 
 struct write_concern_error {
@@ -36,7 +37,7 @@ struct write_concern_error {
   const bson_t *doc;
 };
 
-// Sums over all children. Lists grow in `arena`.
+// The combined result of all child batches. Its lists are allocated in `arena`.
 struct write_result {
   struct arena *arena;
   int64_t n, n_modified;
@@ -47,7 +48,7 @@ struct write_result {
   size_t n_upserted, cap_upserted;
   struct write_error *errors;
   size_t n_errors, cap_errors;
-  struct map *error_places; // statement -> place in errors
+  struct map *error_places; // statement -> its index in `errors`
   struct write_concern_error *concern_errors;
   size_t n_concern_errors, cap_concern_errors;
   int32_t *retried;
@@ -57,23 +58,25 @@ struct write_result {
 // Reads a client's command in either form (array or kind-1 section).
 bool write_command_parse(struct request *r, enum write_kind kind, struct write_command *out, struct error *err);
 
-// Routes and executes. false: the command as a whole failed (nothing of *out is to be shown).
+// Routes and executes the statements. Returns false if the command has failed as a whole, in which case *out must not
+// be reported.
 bool write_execute(struct request *r, const struct write_command *w, struct write_result *out, struct error *err);
 
-// Whether the error ends the command, whatever was done: a client that repeats a retryable write finds that out, and
-// one whose operation was ended does not wait for it.
+// Returns true if the error fails the whole command, even if some statements were executed. The client of a retryable
+// write learns their outcome from its retry, and the client of a killed operation is not waiting for it.
 bool write_ends_command(const struct request *r, const struct error *err);
 
 void write_result_init(struct write_result *x, struct arena *a);
-// A second error of the same statement (from another shard) joins the first, unless it says the same.
+// Records a statement's error. If another shard has already reported an error for it, the two are combined unless they
+// are equal.
 void write_result_error(struct write_result *x, size_t index, const struct error *err);
-// Adds a child's successful reply; ops gives the client's number of each of its statements, stmt_ids likewise.
+// Adds a child's successful reply. `ops` has the index in the client's command of each of the child's statements.
 void write_result_add(struct write_result *x, const bson_t *reply, const size_t *ops, size_t n_ops, const char *shard);
-// writeConcernError of the children, if any.
+// Appends the children's writeConcernError, if there is any.
 void write_result_append_concern_error(const struct write_result *x, bson_t *reply);
 // Takes over the write concern errors of another result in the same arena.
 void write_result_take_concern_errors(struct write_result *x, const struct write_result *from);
-// The fields of the client's reply, in their order, without ok.
+// Appends the fields of the client's reply in their usual order, without `ok`.
 void write_result_append(struct write_result *x, enum write_kind kind, bool ordered, bson_t *reply);
 
 #endif

@@ -1,4 +1,4 @@
-// The errors of single statements in a shard's reply.
+// See write_error.h.
 #include "mongos/writes/write_error.h"
 
 #include <string.h>

@@ -5,12 +5,14 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 
-// One element of writeErrors: the error with its extra fields, copied into `a`. *index: the child's number, -1 = none.
+// Parses one element of writeErrors into an error, whose extra fields are copied into `a`. Sets *index to the
+// statement's position in the child batch, or to -1 if it has none.
 void write_error_parse(struct arena *a, const bson_t *entry, int64_t *index, struct error *err);
-// The reply's first one. false: there is none.
+// Parses the reply's first write error. Returns false if there is none.
 bool write_error_first(struct arena *a, const bson_t *reply, struct error *err);
 
-// A statement among several whose document would move. true: err was that, and says now that it cannot be so.
+// If err says that a statement's document would move to another shard, replaces it with the error that such a statement
+// must be sent alone, and returns true.
 bool moved_refuse(struct error *err);
 
 #endif

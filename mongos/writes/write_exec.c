@@ -1,8 +1,8 @@
-// Executing a batch of writes: round after round of children until every statement is done or failed.
+// Executes a batch of writes. It sends rounds of child batches until every statement is done or has failed.
 //
-// A child that a shard refuses as stale leaves its statements ready; the cache is told, and the next round routes them
-// anew. When a shard cannot be reached, a retryable command fails as a whole (its repetition is answered from the
-// shards' records), any other one fails by the statements concerned.
+// If a shard rejects a child as stale, its statements become ready again. The router invalidates its cache, and routes
+// them again in the next round. If a shard is unreachable, a retryable command fails as a whole, because the shards can
+// answer its retry from their records. In any other command, only the affected statements fail.
 #include <string.h>
 
 #include "common/service/requests/collection_uuid.h"
@@ -17,7 +17,8 @@
 #include "mongos/writes/write_execution.h"
 #include "proto/reply.h"
 
-// The failure as a shard would have reported it: outside of a transaction it is the statement's, not the command's.
+// Turns a failed call into a reply with a write error, as a shard would have reported it. Outside a transaction, the
+// error belongs to the statement and not to the command.
 static void report_in_reply(struct execution *x, struct shard_call *call) {
   if (x->r->transaction != NULL || write_ends_command(x->r, &call->err) || stale_is(&call->err)) return;
   bson_t *reply = arena_bson(x->r->op->arena), errors;
@@ -89,7 +90,7 @@ static bool run_alone(struct execution *x, size_t op, struct error *err) {
 static bool cannot_route(void *ctx, size_t op, const struct error *err) {
   struct execution *x = ctx;
   if (!x->placement_renewed && x->p->kind == PLACE_CHUNKS) {
-    x->placement_renewed = x->renew = true; // perhaps the shard key is another one by now
+    x->placement_renewed = x->renew = true; // the shard key may have changed
     return false;
   }
   write_result_error(x->out, op, err);
@@ -121,8 +122,8 @@ static bool is_timeout_of_batch(const struct execution *x, const struct error *e
          strcmp(r->name, "bulkWrite") != 0 && x->rounds > 0 && (x->w->n > 1 || x->out->n > 0);
 }
 
-// invariant: what was done is not hidden behind an error, unless the client finds it out by sending all of it again, or
-// has ended the operation itself.
+// Returns true if the error fails only the remaining statements. Invariant: an error of the whole command does not hide
+// executed statements, unless the client learns of them by retrying the command, or has killed the operation itself.
 static bool fails_rest_only(const struct execution *x, const struct error *err) {
   bool any = x->batch->settled > 0 || x->out->n > 0;
   return is_timeout_of_batch(x, err) || (any && !write_ends_command(x->r, err));
@@ -160,7 +161,7 @@ static void count_round(const struct operation *op, const struct batch_round *ro
   t->bulk.splits += round->split;
 }
 
-// One round in the round's own arena. *done: nothing is left.
+// Runs one round in the round's own arena. Sets *done if no statement remains.
 static bool run_round(struct execution *x, bool *done, struct error *err) {
   struct router *rt = router_of(x->r);
   struct operation *op = x->r->op;
@@ -219,7 +220,7 @@ static bool run_rounds(struct execution *x, struct error *err) {
     arena_reset(of_round);
     if (!ok) break;
     bool patient = batch_patient(&patience, x->batch->settled, x->new_route);
-    if (done || (x->r->transaction != NULL && x->out->n_errors > 0)) return true; // it has ended the transaction
+    if (done || (x->r->transaction != NULL && x->out->n_errors > 0)) return true; // a write error ends the transaction
     if (!patient) {
       give_up(x, patience.stuck);
       return true;

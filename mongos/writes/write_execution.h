@@ -7,7 +7,7 @@
 #include "mongos/writes/write_batch.h"
 #include "mongos/writes/write_target.h"
 
-// What a round was routed by.
+// The placement by which a round was routed.
 struct route_seen {
   enum placement_kind kind;
   struct database_version db;
@@ -19,32 +19,32 @@ struct execution {
   const struct write_command *w;
   struct write_result *out;
   struct batch *batch;
-  struct arena *scratch; // of targeting
+  struct arena *scratch; // temporary memory for targeting
   struct arena *outer;   // the request's arena; op->arena is the round's meanwhile
   const struct placement *p;
-  struct route_seen seen;         // of the last round
-  bool new_route;                 // ... which no round before had been routed by
-  struct write_targeter targeter; // of this round
-  struct coverage **covered;      // of each statement that some shards have executed and others not; NULL: of none
-  bool placement_renewed;         // once, because of a statement that could not be routed
-  bool renew;                     // ... is to be done now
-  bool *elsewhere;                // upserts whose document belongs to another shard than their filter; NULL: none
+  struct route_seen seen;         // the placement of the last round
+  bool new_route;                 // that placement differs from the one of the round before
+  struct write_targeter targeter; // the current round's targeter
+  struct coverage **covered; // by statement, if only some shards have executed it; NULL if there is no such statement
+  bool placement_renewed;    // an unroutable statement has caused a refresh, which happens only once
+  bool renew;                // that refresh is due after this round
+  bool *elsewhere; // by statement: an upsert whose document belongs to another shard than its filter; may be NULL
   struct recorded {
     uint8_t n, n_modified;
-  } *recorded; // what shards answered from their records, by statement; NULL: nothing
+  } *recorded; // by statement: the counts that shards have replayed from records; may be NULL
   int rounds;
   size_t counted; // see struct write_targeter
 };
 
-// The call that sends a child. sequence: the caller's, and lives as long as the call.
+// Builds the call that sends a child batch. It fills the caller's `sequence`, which must live as long as the call.
 void write_child_call(const struct execution *x, const struct batch_child *c, struct sequence *sequence,
                       struct shard_call *out);
-// A child's successful reply, of which single statements may have failed.
+// Processes a child's successful reply, in which individual statements may have failed.
 void write_digest_reply(struct execution *x, const struct batch_child *c, const bson_t *reply);
-// A child's failure. false: it is the command's.
+// Processes a child's failed call. Returns false if the failure ends the whole command.
 bool write_digest_failure(struct execution *x, const struct batch_round *round, const struct batch_child *c,
                           const struct shard_call *call, struct error *err);
-// A batch_target_fn: ctx is the execution.
+// Implements batch_target_fn. `ctx` is the struct execution.
 bool write_route(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-// What a shard's answer to a child means for its statements.
+// Applies a shard's reply to the statements of its child batch.
 #include "common/bson/doc.h"
 #include "mongos/transactions/transaction.h"
 #include "mongos/writes/coverage.h"
@@ -28,7 +28,8 @@ static void refuse_upsert_in_transaction(const struct execution *x, struct error
   (void)moved_refuse(err);
 }
 
-// The error documents of a reply, by the child's numbers. They point into the reply, and are zero where there is none.
+// Returns the reply's error documents, indexed by the position in the child batch, or NULL if there are none. They
+// point into the reply, and a statement without an error has a zeroed element.
 static bson_value_t *errors_by_number(struct execution *x, const struct batch_child *c, const bson_t *reply) {
   bson_t list;
   if (!doc_doc(reply, "writeErrors", &list)) return NULL;
@@ -51,7 +52,7 @@ static const struct error *parse_error(struct execution *x, const bson_value_t *
   return e;
 }
 
-// The statement goes through two phases in a round of its own, which finds out where the document belongs.
+// Schedules the upsert again as a two-phase write in its own round, which determines the new document's shard.
 static void upsert_alone(struct execution *x, const struct batch_child *c, size_t i) {
   if (x->elsewhere == NULL) x->elsewhere = arena_zalloc(x->outer, x->w->n * sizeof *x->elsewhere);
   x->elsewhere[c->ops[i]] = true;
@@ -63,13 +64,15 @@ static bool has_bit(const bson_value_t *bits, size_t i) {
          (bits->value.v_binary.data[i / 8] >> i % 8 & 1) != 0;
 }
 
-// Both shards of a document that was moved have the record of it, and one answer is enough.
+// Returns true if another shard has already replayed this statement's result. After a document has moved, both of its
+// shards have the record, and it must count only once.
 static bool answered_already(const struct execution *x, const bson_t *reply) {
   return x->w->n == 1 && x->out->n_retried > 0 && reply_is_retried(reply);
 }
 
-// A statement that names its document by _id goes to all shards, and after a change of the shard key each has its
-// record: what was counted for it before is taken back. Before the child's statements are noted.
+// Subtracts the counts of a statement that another shard has already reported. A statement by _id goes to all shards,
+// and after a change of the shard key each of them has its record. Call it before note() records the child's
+// statements.
 static void count_once(struct execution *x, const struct batch_child *c, const bson_t *reply,
                        const bson_value_t *matched) {
   bson_t repeated;
@@ -124,15 +127,16 @@ bool write_ends_command(const struct request *r, const struct error *err) {
   return (error_is_network(err->code) && r->has_txn_number) || error_is_interruption(err->code);
 }
 
-// Whether the failure of a child is the failure of the command: when a repetition by the client can repair it, when the
-// operation itself has to end, or when the shard refused all that there is.
+// Returns true if a child's failure fails the whole command. It does if the client's retry can repair it, if the
+// operation itself must end, or if the shard has rejected all of the command's statements.
 static bool fails_whole(const struct execution *x, const struct batch_round *round, const struct shard_call *call) {
   if (write_ends_command(x->r, &call->err) || x->r->transaction != NULL) return true;
   if (error_is_network(call->err.code)) return false;
   return x->rounds == 1 && round->n == 1 && round->children[0].n == x->w->n;
 }
 
-// Whether other shards have found all the documents that the child names by their _id: then nothing is missing.
+// Returns true if other shards have found all documents that the child's statements name by _id. The child's failure
+// then loses nothing.
 static bool found_already(const struct execution *x, const struct batch_child *c) {
   for (size_t i = 0; i < c->n; i++) {
     const struct batch_op *o = &x->batch->ops[c->ops[i]];
@@ -154,7 +158,7 @@ bool write_digest_failure(struct execution *x, const struct batch_round *round, 
     upsert_alone(x, c, 0);
     return true;
   }
-  if (moved_refuse(&refused) && x->r->transaction == NULL) { // one of several statements
+  if (moved_refuse(&refused) && x->r->transaction == NULL) { // a statement of a batch may not move its document
     write_result_error(x->out, c->ops[0], &refused);
     note(x, c, 0, CHILD_ERROR, false);
     return true;
@@ -168,7 +172,7 @@ bool write_digest_failure(struct execution *x, const struct batch_round *round, 
     return false;
   }
   for (size_t i = 0; i < c->n; i++) {
-    if (i > 0 && x->w->ordered) break; // they failed with the first one
+    if (i > 0 && x->w->ordered) break; // the first error also fails the later statements
     write_result_error(x->out, c->ops[i], &call->err);
     note(x, c, i, CHILD_ERROR, false);
   }

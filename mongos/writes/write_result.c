@@ -1,4 +1,5 @@
-// What became of a batch of writes: the children's replies summed up, in the numbers of the client's statements.
+// Combines the replies to the child batches into the client's reply, and translates their indexes to the client's
+// statements.
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +9,7 @@
 #include "mongos/writes/write_command.h"
 #include "proto/reply.h"
 
-// Texts of errors are left out once this much was emitted, after the second error.
+// After the second error, messages are omitted once they have this size in total.
 enum { ERROR_TEXT_MAX_BYTES = 1024 * 1024 };
 
 void write_result_init(struct write_result *x, struct arena *a) {
@@ -56,7 +57,7 @@ void write_result_error(struct write_result *x, size_t index, const struct error
   if (x->error_places == NULL) {
     x->error_places = map_in_arena(x->arena);
   }
-  uintptr_t place = (uintptr_t)map_get(x->error_places, &index, sizeof index); // 0 = none, else 1 + number
+  uintptr_t place = (uintptr_t)map_get(x->error_places, &index, sizeof index); // 0 = none, else the index + 1
   if (place > 0) {
     add_cause(x->arena, &x->errors[place - 1], err);
     return;

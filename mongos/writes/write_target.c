@@ -1,11 +1,13 @@
-// Where each statement of a write goes.
+// Routes each statement of a write:
 //
-//   insert                           the shard that owns the document's key
-//   multi update, multi delete       every shard that the filter concerns
-//   single, full key or one shard    there (an upsert only with the full key: it might belong elsewhere)
-//   single, by _id                   every shard that the filter concerns: at most one of them has it (except in
-//                                    a time series collection, which takes the next path)
-//   single, otherwise                alone: find one document first, then write to its shard (two_phase.h)
+//   - An insert goes to the shard that owns the document's key.
+//   - A multi-document update or delete goes to every shard that the filter targets.
+//   - A single-document write goes to one shard if its filter has the full key or targets only that shard. An upsert
+//     needs the full key, because its new document might belong elsewhere.
+//   - A single-document write by _id goes to every shard that the filter targets, because at most one of them has the
+//     document. A time series collection takes the next path instead.
+//   - Any other single-document write runs alone. The router first finds one document, and then writes to its shard
+//     (two_phase.h).
 #include "mongos/writes/write_target.h"
 
 #include <string.h>
@@ -22,7 +24,8 @@ static bool same_name(const char *a, const char *b) {
   return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
 }
 
-// All statements of a collection that is not sharded, and runs of statements for one shard.
+// Targets one shard, and reuses the previous target if it is the same. That is the case for all statements on an
+// unsharded collection, and for consecutive statements with the same owner.
 static void single(struct write_targeter *t, const char *shard, struct batch_targeting *out) {
   if (t->one.shard == NULL || !same_name(t->one.shard, shard)) {
     t->one = t->p->kind == PLACE_CHUNKS ? target_shard(t->p, shard) : target_primary(t->p);
@@ -66,7 +69,7 @@ static bool target_insert(struct write_targeter *t, const struct write_statement
   return true;
 }
 
-// What each shard would refuse is refused once.
+// Rejects an invalid update on the router, so that the client gets one error instead of one from each shard.
 static bool check_update(struct arena *a, const struct write_query *q, struct error *err) {
   if (q->update.value_type != BSON_TYPE_DOCUMENT) return true;
   const bson_t *doc = VALUE_DOC(&q->update);
@@ -113,7 +116,7 @@ bool write_query_parse(enum write_kind kind, const struct write_statement *s, st
   return true;
 }
 
-// {_id: value, ...}: no shard can have more than one such document.
+// Returns true if the filter has an equality on _id, so that no shard can have more than one matching document.
 static bool names_one_id(const struct write_query *q) {
   bson_value_t id;
   bson_t collation;
