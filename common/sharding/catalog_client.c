@@ -1,4 +1,4 @@
-// Reading the config server's catalog over the wire: finds, and the routing of one namespace built from them.
+// Reads the config server's catalog over the network, and builds a namespace's routing table from the documents.
 #include "common/sharding/catalog_client.h"
 
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "common/sharding/catalog_scan.h"
 
 enum {
-  INCONSISTENT_READS_MAX = 3, // a collection that is changed (dropped, created anew) between two reads of it
+  INCONSISTENT_READS_MAX = 3, // the attempts if a collection is dropped or recreated between two reads
 };
 
 struct routing *routing_ref(struct routing *r) {
@@ -21,7 +21,7 @@ struct routing *routing_ref(struct routing *r) {
 void routing_unref(struct routing *r) {
   if (!r || --r->refs > 0) return;
   chunk_map_unref(r->chunks);
-  arena_free(r->arena); // the routing itself lives in it
+  arena_free(r->arena); // this also frees `r`
 }
 
 struct routing *routing_new(const char *ns) {
@@ -80,14 +80,14 @@ struct chunk_list { // all chunks read so far, in order of lastmod
 static bool add_chunk(void *ctx, const bson_t *doc, struct error *err) {
   struct chunk_list *l = ctx;
   if (l->n == l->cap) l->chunks = array_grow(l->chunks, &l->cap, l->n + 1, sizeof *l->chunks);
-  bson_t min, max; // min goes in as its encoding only: a million documents would be 160 MB
+  bson_t min, max; // only the encoding of min is kept, because a million documents take 160 MB
   uint64_t lastmod, since;
   const char *shard = doc_str(doc, "shard", NULL);
   if (!shard || !doc_doc(doc, "min", &min) || !doc_doc(doc, "max", &max) || !doc_timestamp(doc, "lastmod", &lastmod)) {
     return error_set(err, ERR_IncompatibleShardingMetadata,
                      "A document of config.chunks lacks shard, min, max or lastmod");
   }
-  if (bson_count_keys(&max) != l->key->n) // it was refined between the two reads
+  if (bson_count_keys(&max) != l->key->n) // the shard key was refined between the two reads
     return error_set(err, ERR_IncompatibleShardingMetadata, "A document of config.chunks is of another shard key");
   if (doc_timestamp(doc, "onCurrentShardSince", &since) && since > l->placed_at) l->placed_at = since;
   struct chunk *c = &l->chunks[l->n++];
@@ -109,11 +109,11 @@ static bool is_newer(const struct chunk *a, const struct chunk *b) {
   return a->major != b->major ? a->major > b->major : a->minor > b->minor;
 }
 
-// A scan that takes several batches may show a chunk and, later in the order of lastmod, what has replaced it
-// meanwhile: of two that overlap the newer one holds. (Nothing is missed: every change gets a lastmod behind the scan's
-// position.)
+// Removes the chunks that newer ones overlap. A scan of several batches may return a chunk and later, in the order of
+// lastmod, the chunks that have replaced it meanwhile. It misses no change, because each change gets a lastmod beyond
+// the scan's position.
 static void drop_superseded(struct chunk_list *l) {
-  if (l->n == 0) return; // there is no array then
+  if (l->n == 0) return; // the array is NULL then, which qsort() does not accept
   qsort(l->chunks, l->n, sizeof *l->chunks, by_min);
   size_t kept = 0;
   for (size_t i = 0; i < l->n; i++) {
@@ -159,12 +159,12 @@ static void build_map(void *arg) {
                        : chunk_map_make(j->coll->key, &generation, j->list->chunks, j->list->n, &j->err);
 }
 
-// known: a map of this same generation, or NULL.
+// Builds the map from the chunks. `known` is a map of the same generation to update, or NULL.
 static struct chunk_map *make_map(struct operation *op, const struct collection_type *coll,
                                   const struct chunk_map *known, struct chunk_list *l, struct error *err) {
   struct build_job job = {coll, known, l, NULL, {0}};
-  // A large table takes a second to build, which is not for the loop's thread. An update shares blocks with maps in
-  // use there, and is fast.
+  // Building a large table takes a second, which would block the event loop, so it runs in the thread pool. An update
+  // stays on the loop's thread, because it is fast and shares blocks with maps that are in use there.
   if (!known && l->n > (size_t)tunables.threaded_table_chunks) {
     op_run_in_pool(op, build_map, &job);
   } else {
@@ -177,8 +177,8 @@ static struct chunk_map *make_map(struct operation *op, const struct collection_
 static struct chunk_map *load_map(struct operation *op, struct replica_set *config, struct routing *r,
                                   struct error *err) {
   const struct collection_type *coll = &r->collection;
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new(); // apart from the operation's, for it may be
-                                                                         // large
+  // Separate from the operation's arena, because it may become large.
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct shard_key key;
   struct chunk_map *m = NULL;
   struct chunk_list l = {.arena = a, .key = &key, .placed_at = coll->timestamp};
@@ -193,12 +193,12 @@ static bool same_generation(const struct routing *known, const struct collection
   return known->collection.timestamp == coll->timestamp && bson_oid_equal(&known->collection.epoch, &coll->epoch);
 }
 
-// The collection's row, and, in hope that it is of the generation that is known, the chunks that changed since. Both at
-// once: they share one barrier on the config server.
+// Reads the collection's document and, in parallel, the chunks that have changed since the known table. Those chunks
+// are useful only if the generation is still the same. The two reads share one barrier on the config server.
 struct parallel_read {
   struct replica_set *config;
   const char *ns;
-  const struct routing *known; // NULL: only the row
+  const struct routing *known; // NULL = read only the collection's document
   const bson_t *row;           // NULL = there is none
   struct chunk_list newer;
   bool row_read, newer_read;
@@ -216,7 +216,7 @@ static void read_branch(struct operation *op, size_t i, void *ctx) {
   }
 }
 
-// The chunks of a row that was read. NULL: err.
+// Returns the chunk map for the collection document that was read, or NULL on failure.
 static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p, struct routing *r, bool *incremental,
                                    struct error *err) {
   const struct collection_type *coll = &r->collection;
@@ -255,7 +255,7 @@ static struct routing *routing_of(struct operation *op, struct parallel_read *p,
   return NULL;
 }
 
-// One try. err IncompatibleShardingMetadata: what was read does not fit together.
+// Makes one attempt to load the table. Fails with IncompatibleShardingMetadata if the documents are inconsistent.
 static struct routing *load_once(struct operation *op, struct replica_set *config, const char *ns,
                                  struct routing *known, bool *incremental, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();

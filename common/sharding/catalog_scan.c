@@ -1,7 +1,7 @@
 // A find on the config server: the first batch and its getMores.
 //
-// Read-only, so that a failed find is retried on the next primary. A getMore is not: its cursor is gone with the
-// primary, and the whole read fails with what happened (the callers retry, from the start).
+// A failed find is retried on the next primary, because it only reads. A failed getMore is not retried, because its
+// cursor was lost with the primary. The whole scan then fails with that error, and the caller starts again.
 #include "common/sharding/catalog_scan.h"
 
 #include "common/base/tunables.h"
@@ -13,7 +13,7 @@ struct scan {
   const struct catalog_query *q;
   bool (*fn)(void *ctx, const bson_t *doc, struct error *err);
   void *ctx;
-  int64_t cursor_id;     // 0 = not begun, or over
+  int64_t cursor_id;     // 0 before the find and after the last batch
   const char *secondary; // the member to read from, or NULL for the primary
   bool found;            // a document was passed to fn
   bool is_unconfirmed;   // the primary has not confirmed its majority, so it may be as stale as a secondary
@@ -61,7 +61,7 @@ static bool call(struct operation *op, const struct scan *s, bson_t *body, bool 
   return replica_set_call_host(op, s->config, s->secondary, &cmd, reply, err);
 }
 
-// The find, then a getMore each time.
+// Reads one batch. The first call sends the find, and each later call sends a getMore.
 static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct scan *s = ctx;
   bson_t *body = arena_bson(op->arena);
@@ -126,7 +126,7 @@ bool catalog_scan(struct operation *op, struct replica_set *config, const struct
     if (confirmed && is_only_batch(op, &s, reply)) return each_of_batch(op, &s, reply, "firstBatch", err);
   }
   s.is_unconfirmed = !confirmed && !s.secondary;
-  bool ok = op_in_batches(op, scan_batch, &s, err); // a whole table of a million chunks passes here
+  bool ok = op_in_batches(op, scan_batch, &s, err); // in batches, because a table can have a million chunks
   if (confirmed || s.found || (ok && !q->confirm_empty)) return ok;
   // The member failed before it returned a document, or its empty result is not sufficient.
   s = (struct scan){.config = config, .q = q, .fn = fn, .ctx = ctx};

@@ -1,11 +1,11 @@
-// A find on the config server, document by document.
+// Runs a find on the config server, and passes the documents to a callback one at a time.
 #ifndef SHARDLET_SHARDING_CATALOG_SCAN_H
 #define SHARDLET_SHARDING_CATALOG_SCAN_H
 
 #include "common/net/remote/replica_set.h"
 
 struct catalog_query {
-  const char *collection; // of the database config
+  const char *collection; // a collection in the database `config`
   const bson_t *filter;
   const bson_t *sort; // NULL = any order
   int64_t limit;      // 0 = all

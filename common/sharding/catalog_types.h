@@ -61,7 +61,8 @@ struct tag_type {
   const char *tag;
 };
 
-// Everything in *out points into `doc` or the arena. err NoSuchKey/TypeMismatch naming the field.
+// Parse a document. The pointers in *out point into `doc` or the arena. They fail with NoSuchKey or TypeMismatch, which
+// names the field.
 bool shard_type_parse(struct arena *a, const bson_t *doc, struct shard_type *out, struct error *err);
 bool database_type_parse(struct arena *a, const bson_t *doc, struct database_type *out, struct error *err);
 bool collection_type_parse(struct arena *a, const bson_t *doc, struct collection_type *out, struct error *err);
@@ -71,7 +72,7 @@ bool tag_type_parse(struct arena *a, const bson_t *doc, struct tag_type *out, st
 void tag_type_complete(struct arena *a, const struct shard_key *key, struct tag_type *t);
 // Turns a zone of system.buckets.NAME into one of the time series `ns`, whose option `timeseries` is `series`.
 void tag_type_move_to_series(struct arena *a, const char *ns, const bson_t *series, struct tag_type *t);
-bool tags_name_zone(const bson_t *tags, const char *zone); // tags: a shard's, may be NULL
+bool tags_name_zone(const bson_t *tags, const char *zone); // `tags` is a shard's array, or NULL.
 const bson_t *shard_type_doc(struct arena *a, const struct shard_type *t);
 const bson_t *database_type_doc(struct arena *a, const struct database_type *t);
 const bson_t *collection_type_doc(struct arena *a, const struct collection_type *t);

@@ -54,7 +54,7 @@ void catalog_log_rows(struct operation *op, struct replica_set *config, const ch
   bson_append_bool(insert, "ordered", -1, false);
   append_majority(insert);
   struct error err = {0};
-  // Repeating is harmless: a row's _id makes a second one fail.
+  // A retry is harmless, because the duplicate _id keeps a row from being inserted twice.
   if (replica_set_call_primary(op, config, "config", insert, LOG_CHANGE_TIMEOUT_MS, true, NULL, &err)) return;
   for (size_t i = 0; i < n; i++)
     log_warn("SHARDING", "Error encountered while logging config change", "changeType:s namespace:s error:e",

@@ -1,15 +1,15 @@
-// A row of config.changelog or config.actionlog as a document: for catalog_log_change(), and for the config server,
-// which adds it to the entry that it belongs to.
+// Builds the documents of config.changelog and config.actionlog. catalog_log_change() sends them over the network, and
+// the config server adds its own to the log entry of the change that they describe.
 #ifndef SHARDLET_SHARDING_CHANGELOG_H
 #define SHARDLET_SHARDING_CHANGELOG_H
 
 #include "common/base/arena.h"
 
-// server: this process's host:port. shard: the logging shard's name, "config" on the config server. ns NULL or "":
-// cluster-wide.
+// Returns one document. `server` is this process's host:port. `shard` is the name of the logging shard, or "config" on
+// the config server. `ns` is NULL or "" for an event of the whole cluster.
 const bson_t *changelog_row(struct arena *a, const char *server, const char *shard, const char *what, const char *ns,
                             const bson_t *details);
-// Whether such a row goes to config.actionlog.
+// Returns true if the event belongs in config.actionlog.
 bool changelog_is_action(const char *what);
 
 #endif

@@ -8,10 +8,11 @@
 #include "common/base/log.h"
 #include "common/bson/key_order.h"
 
-// What the items have of each shard; returns of how many. Each may be on another one: they are found by a hash table.
+// Summarizes the items by shard, and returns the number of shards. It uses a hash table, because every item may be on
+// another shard.
 static size_t summarize(const struct block_item *items, size_t n, struct block_shard *shards) {
   enum { SLOTS = 4 * BLOCK_CHUNKS };
-  uint16_t places[SLOTS] = {0}; // in `shards`, plus one
+  uint16_t places[SLOTS] = {0}; // an index into `shards` plus one; 0 = empty
   uint16_t found = 0;
   for (const struct block_item *it = items; it < items + n; it++) {
     size_t slot = it->shard % SLOTS;
@@ -105,7 +106,7 @@ size_t block_search(const struct block *b, struct key key, uint64_t prefix, bool
   size_t low = 0, high = b->n;
   while (low < high) {
     size_t mid = low + (high - low) / 2;
-    bool before; // whether chunk mid ends at or before the key, so that the answer lies behind it
+    bool before; // chunk `mid` ends too early, so the result comes after it
     if (b->prefixes[mid] != prefix) {
       before = b->prefixes[mid] < prefix;
     } else {

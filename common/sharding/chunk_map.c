@@ -96,8 +96,8 @@ size_t chunk_map_memory(const struct chunk_map *m) {
   return bytes;
 }
 
-// The first chunk whose upper bound is > key (after) or >= key (not after). The all-MaxKey point lies in the last
-// chunk.
+// Returns the first chunk whose upper bound is above `key`. If `after` is false, an equal bound also qualifies. The
+// all-MaxKey point lies in the last chunk.
 static struct place locate(const struct chunk_map *m, struct key key, bool after) {
   uint64_t prefix = key_prefix(key);
   size_t low = 0, high = m->n_blocks;
@@ -210,7 +210,7 @@ void chunk_map_shards(const struct chunk_map *m, bool (*fn)(void *ctx, const cha
   }
 }
 
-// Gives the values of a bound the pattern's field names back.
+// Returns a bound as a document, by adding the key pattern's field names to its values.
 static const bson_t *named(const struct chunk_map *m, struct arena *a, const struct block_item *it) {
   bson_t *out = arena_bson(a);
   bson_iter_t iter;

@@ -1,7 +1,7 @@
-// The routing table: making one from all chunks, or a new one from an old one and what changed.
+// Builds a routing table, either from all chunks or from an old table and the changed chunks.
 //
-// An update walks the old blocks in order. A block that no changed chunk reaches into is taken over by reference; the
-// others are taken apart, and what remains of them goes into new blocks together with the changed chunks.
+// An update visits the old blocks in order. It shares each block that no changed chunk overlaps. The remaining chunks
+// of the other blocks go into new blocks, together with the changed chunks.
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,8 +12,8 @@
 
 enum {
   PENDING_MAX = 2 * BLOCK_CHUNKS,
-  // A new block below this takes its neighbour in (both become about half full), so that repeated small changes leave
-  // no crumbs.
+  // A new block with fewer chunks absorbs its neighbour, and both become about half full. Repeated small changes would
+  // otherwise leave many tiny blocks.
   BLOCK_CHUNKS_MIN = 64,
   CHECKED_CHUNKS = 4000,   // checking a larger table after each update would slow down the tests
   SHARDS_MAX = UINT16_MAX, // a block has 16 bits for a shard
@@ -27,12 +27,12 @@ struct sortable {
 struct builder {
   struct chunk_map *m;
   struct arena *scratch;
-  struct block_item *pending; // on their way into a block
+  struct block_item *pending; // the chunks for the next new blocks
   size_t n_pending;
   size_t blocks_cap, prefixes_cap;
   const struct sortable *changed;
-  size_t n, next; // changed chunks; the first one that is not in yet
-  struct key at;  // everything below this is built
+  size_t n, next; // the number of changed chunks, and the first one that is not added yet
+  struct key at;  // the table is complete below this key
 };
 
 static int by_min(const void *a, const void *b) {
@@ -55,7 +55,8 @@ static void *copy_of(const void *items, size_t n, size_t room, size_t size) {
   return n ? memcpy(copy, items, n * size) : copy;
 }
 
-// The position of a shard in the map's table, which grows when it is new. SHARDS_MAX: the table is full.
+// Returns the shard's index in the map's table, and adds the shard if it is new. Returns SHARDS_MAX if the table is
+// full.
 static uint16_t shard_number(struct chunk_map *m, const char *name) {
   size_t at, n = m->n_shards;
   if (chunk_map_find_name(m, name, &at)) return m->by_name[at];
@@ -76,7 +77,8 @@ static bool newer(uint32_t major, uint32_t minor, uint32_t than_major, uint32_t 
   return major > than_major || (major == than_major && minor > than_minor);
 }
 
-// The shards' counts and versions follow the blocks that come and go, so that an update looks into no other.
+// Adds a block's summaries to the shards' counts and versions. They are adjusted for each added or removed block, so
+// that an update need not read the unchanged blocks.
 static struct block *count_in(struct chunk_map *m, struct block *b) {
   for (const struct block_shard *from = b->shards; from < b->shards + b->n_shards; from++) {
     struct map_shard *to = &m->shards[from->shard];
@@ -98,8 +100,8 @@ static void count_out(struct chunk_map *m, const struct block *b) {
   }
 }
 
-// A shard that lost its newest chunk and got no newer one. No commit does that, but a table is right whatever it is
-// given.
+// Recomputes all shards' summaries if a shard has lost its newest chunk without getting a newer one. No commit causes
+// that, but the table must be correct for any input.
 static void settle_doubts(struct chunk_map *m) {
   bool doubts = false;
   for (size_t i = 0; i < m->n_shards; i++) doubts |= m->shards[i].doubtful;
@@ -135,7 +137,7 @@ static void make_block(struct builder *b, const struct block_item *items, size_t
   add_block(b, count_in(b->m, block_make(items, n)), key_prefix(items[n - 1].max));
 }
 
-// Cuts what is pending into the fewest blocks, of even size.
+// Divides the pending chunks evenly into as few blocks as possible.
 static void flush(struct builder *b) {
   size_t blocks = (b->n_pending + BLOCK_CHUNKS - 1) / BLOCK_CHUNKS, done = 0;
   for (size_t i = 0; i < blocks; i++) {
@@ -157,7 +159,7 @@ static void add_item(struct builder *b, const struct block_item *it) {
 
 // --- chunks ---
 
-// A bound's values without their names.
+// Stores a bound's values in the item, without their field names.
 static void strip(struct arena *a, const bson_t *bound, struct block_item *it) {
   bson_t values = BSON_INITIALIZER;
   for (bson_iter_t iter = doc_iter(bound); bson_iter_next(&iter);) doc_append_iter(&values, "", &iter);
@@ -188,7 +190,7 @@ static bool add_changed(struct builder *b, struct error *err) {
   return true;
 }
 
-// One chunk of the old map: kept, or replaced by changed ones that cover it.
+// Adds one chunk of the old map, or the changed chunks that replace it, which must cover it completely.
 static bool add_old(struct builder *b, const struct block_item *old, struct key old_min, struct error *err) {
   bool replaced = key_compare(b->at, old_min) > 0;
   while (b->next < b->n && key_compare(b->changed[b->next].chunk->min, old->max) < 0) {
@@ -204,12 +206,13 @@ static bool add_old(struct builder *b, const struct block_item *old, struct key 
   return true;
 }
 
-// Where block i begins.
+// Returns the lower bound of block i.
 static struct key block_min(const struct chunk_map *m, size_t i) {
   return i ? block_max(m->blocks[i - 1], m->blocks[i - 1]->n - 1) : m->common->min;
 }
 
-// Takes over the blocks from i on that no changed chunk reaches into; returns the first other one.
+// Shares the old blocks from index i on that no changed chunk overlaps. Returns the index of the first block that it
+// has not shared.
 static size_t share_blocks(struct builder *b, const struct chunk_map *old, size_t i) {
   if ((b->n_pending > 0 && b->n_pending < BLOCK_CHUNKS_MIN) || key_compare(b->at, block_min(old, i)) != 0) return i;
   size_t end = b->next == b->n ? old->n_blocks : chunk_map_block_of(old, b->changed[b->next].chunk->min);
@@ -237,7 +240,7 @@ static bool build(struct builder *b, const struct chunk_map *old, struct error *
   while (b->next < b->n) {
     if (!add_changed(b, err)) return false;
   }
-  // invariant: one owner per key; what is built now reaches from all-MinKey to all-MaxKey
+  // Invariant: each key has one owner, so the chunks must now reach from the all-MinKey bound to the all-MaxKey bound.
   if (b->n == 0 && !old) return error_set(err, ERR_IncompatibleShardingMetadata, "The collection has no chunks");
   if (key_compare(b->at, b->m->common->max) != 0) return refuse(err, b, b->changed[b->n - 1].chunk, "a gap behind it");
   flush(b);

@@ -15,27 +15,29 @@ struct chunk_map_common {
 
 struct map_shard {
   const char *name;
-  uint32_t major, minor; // highest of its chunks
+  uint32_t major, minor; // the highest version of its chunks
   uint32_t count;
-  bool doubtful; // while a map is built: the block with that version is gone, and none as high has come
+  // During a build: the block with that version was removed, and no added block has an equal or higher one.
+  bool doubtful;
 };
 
 struct chunk_map {
   size_t refs;
   struct chunk_map_common *common;
-  struct chunk_version version; // the collection's
+  struct chunk_version version; // the collection version
   size_t count;
   struct block **blocks; // in key order
-  uint64_t *prefixes;    // of each block's last upper bound
+  uint64_t *prefixes;    // the key prefix of each block's last upper bound
   size_t n_blocks;
-  struct map_shard *shards;  // a block's shard numbers are positions here; count 0: has no chunk any more
-  uint16_t *by_name;         // positions in the names' order
-  size_t n_shards, n_owners; // owners: those that have a chunk
+  struct map_shard *shards;  // indexed by the blocks' shard numbers; `count` is 0 for a shard without chunks
+  uint16_t *by_name;         // indexes into `shards`, sorted by name
+  size_t n_shards, n_owners; // n_owners counts the shards that have a chunk
 };
 
 void chunk_map_common_unref(struct chunk_map_common *c);
-// Whether the map knows the name. *at: where in `by_name` it is, or belongs.
+// Returns true if the map knows the name. Sets *at to its index in `by_name`, or to the index at which it would be
+// inserted.
 bool chunk_map_find_name(const struct chunk_map *m, const char *name, size_t *at);
-size_t chunk_map_block_of(const struct chunk_map *m, struct key key); // which has the key's chunk
+size_t chunk_map_block_of(const struct chunk_map *m, struct key key); // Returns the block with the key's chunk.
 
 #endif

@@ -1,4 +1,4 @@
-// Where a resharded collection is cut, and which shard gets each piece.
+// Chooses the split points of a resharded collection, and the shard of each chunk.
 #include "common/sharding/distribution.h"
 
 #include <stdlib.h>
@@ -119,7 +119,7 @@ bool distribution_parse(struct arena *a, const bson_t *command, struct distribut
   return (!has_zones || parse_zones(a, &zones, d, err)) && (!has_wanted || parse_wanted(a, &wanted, d, err));
 }
 
-// --- where it is cut ---
+// --- Choosing the split points ---
 
 static size_t pieces(const struct distribution *d) {
   return d->n_chunks ? d->n_chunks : USUAL_CHUNKS;
@@ -145,7 +145,7 @@ static bool is_inner_bound(const struct distribution *d, const bson_t *key) {
          !bound_is_all(key, BSON_TYPE_MAXKEY);
 }
 
-// Of the sorted sample: whether a piece can begin with key i.
+// Returns true if a chunk can begin at key i of the sorted sample.
 static bool may_cut(const struct distribution *d, const bson_t *const *sample, size_t i) {
   return doc_compare_values(sample[i - 1], sample[i]) != 0 && is_inner_bound(d, sample[i]);
 }
@@ -191,7 +191,8 @@ static bool check_sample(const struct distribution *d, const bson_t *const *sort
              pieces(d), step, possible);
 }
 
-// Each piece gets an even share of what the ones before it have left: a frequent key takes more than its own.
+// Chooses split points so that each chunk gets an equal share of the keys that the earlier chunks have left. The shares
+// are recomputed because a frequent key makes its chunk exceed its share.
 static void cut_by_sample(const struct distribution *d, const bson_t *const *sample, size_t n, struct cuts *c) {
   size_t possible = 0, left = pieces(d), begin = 0;
   for (size_t i = 1; i < n; i++) possible += may_cut(d, sample, i);
@@ -214,7 +215,7 @@ static void cut_by_hash(struct arena *a, const struct distribution *d, struct cu
   for (size_t i = 0; i + 1 < n; i++) c->at[c->n++] = hashed_bound(a, d->key, d->key->pattern, points[i]);
 }
 
-// In order, with both ends; some may be there twice.
+// Collects the chunk bounds in order, including both ends of the key space. The list may contain duplicates.
 static bool find_cuts(struct arena *a, const struct distribution *d, const bson_t **sample, size_t n, struct cuts *c,
                       struct error *err) {
   *c = (struct cuts){.at = arena_alloc(a, (pieces(d) + d->n_wanted + 2 * d->n_zones + 2) * sizeof(const bson_t *))};
@@ -235,12 +236,12 @@ static bool find_cuts(struct arena *a, const struct distribution *d, const bson_
   return budget_sort(d->budget, c->at, c->n, sizeof(const bson_t *), key_order, err);
 }
 
-// --- who gets it ---
+// --- Assigning the chunks to shards ---
 
-struct dealer { // goes through the chunks in order
+struct dealer { // visits the chunks in key order
   const struct distribution *d;
-  size_t zone, wanted; // the first ones that do not end before the chunk
-  size_t *given;       // chunks, by shard
+  size_t zone, wanted; // the first zone and the first requested range that do not end before the chunk
+  size_t *given;       // the number of chunks assigned to each shard
 };
 
 static bool is_wanted(const struct dealer *x, const char *shard) {
@@ -251,7 +252,7 @@ static bool is_wanted(const struct dealer *x, const char *shard) {
   return !d->n_wanted;
 }
 
-// To the shard with the fewest, of those that may have it.
+// Assigns the chunk to the eligible shard that has the fewest chunks so far.
 static bool deal(struct dealer *x, struct initial_chunk *c, struct error *err) {
   const struct distribution *d = x->d;
   while (x->zone < d->n_zones && doc_compare_values(d->zones[x->zone].max, c->min) <= 0) x->zone++;

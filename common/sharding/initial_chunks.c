@@ -1,4 +1,5 @@
-// The first chunks of a collection: one, one a shard for hashed keys, or along the zones.
+// Chooses a collection's initial chunks: a single chunk, one chunk for each shard if the key is hashed, or chunks that
+// follow the zones.
 #include "common/sharding/initial_chunks.h"
 
 #include <string.h>
@@ -33,8 +34,7 @@ const bson_t *hashed_bound(struct arena *a, const struct shard_key *key, const b
   return shard_key_extend(key, a, prefix, false);
 }
 
-// ---- the constant shuffle: the minimal standard generator with its default seed, and the draws that the C++ library
-// makes of it ----
+// --- MongoDB's shuffle: the minimal standard generator with its default seed, used as the C++ library uses it ---
 
 enum { GENERATOR_MIN = 1, GENERATOR_MAX = 2147483646 };
 
@@ -42,10 +42,10 @@ static uint64_t draw(uint64_t *state) {
   return *state = *state * 16807 % 2147483647;
 }
 
-// An even draw from 0..range-1.
+// Returns a uniformly distributed number from 0 to range-1.
 static uint64_t draw_below(uint64_t *state, uint64_t range) {
   uint64_t scaling = (uint64_t)(GENERATOR_MAX - GENERATOR_MIN) / range, past = range * scaling, x;
-  do { // ends: at least half of all draws are below `past`
+  do { // this ends, because at least half of all draws are below `past`
     x = draw(state) - GENERATOR_MIN;
   } while (x >= past);
   return x / scaling;
@@ -63,7 +63,8 @@ void initial_shard_order(size_t n, size_t *order) {
   uint64_t state = 1;
   size_t i = 1;
   if (n % 2 == 0) swap(order, i++, draw_below(&state, 2));
-  // The rest goes in pairs: one draw gives two positions. (For up to 46340 shards; there are never so many.)
+  // The remaining elements are placed in pairs, with two positions from each draw. That is valid for up to 46340
+  // shards, which no cluster reaches.
   for (; i < n; i += 2) {
     uint64_t both = draw_below(&state, (uint64_t)(i + 1) * (i + 2));
     swap(order, i, both / (i + 2));
@@ -117,7 +118,8 @@ enum { // MongoDB's codes without a name
   PRESPLIT_NOT_WHOLE = 31412,
 };
 
-// The zone must have all hashes of the values that it begins with.
+// Checks that presplitHashedZones can split the zone. The zone must include all hashes for the prefix values at its
+// lower bound.
 static bool check_presplit(const struct shard_key *key, const struct tag_type *z, struct error *err) {
   static const char what[] = "presplitHashedZones cannot cut zone";
   if (key->hashed == 0)
@@ -151,7 +153,7 @@ static bool presplit(struct list *l, const struct initial_chunks_spec *spec, con
   return true;
 }
 
-// The shards of a zone take turns over its ranges.
+// Returns the shard for a zone range. The zone's shards get its ranges in rotation.
 static const char *next_of_zone(const struct initial_chunks_spec *spec, size_t range) {
   const char *zone = spec->zones[range].tag;
   size_t turn = 0, of_zone = 0;

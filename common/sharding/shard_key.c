@@ -89,7 +89,8 @@ struct parent_search {
   bool found;
 };
 
-// Whether an equality on a whole sub-document ({a: {b: 5}}) fixes the path inside it ("a.b").
+// Looks for the path, such as "a.b", inside an equality on a whole embedded document, such as {a: {b: 5}}. Returns
+// false to stop the search when it has found the value.
 static bool look_into_parent(void *ctx, const char *path, const bson_value_t *v) {
   struct parent_search *s = ctx;
   size_t len = strlen(path);
@@ -180,7 +181,7 @@ bool shard_key_equal_patterns(const bson_t *a, const bson_t *b) {
 }
 
 bool shard_key_leads(const struct shard_key *k, const bson_t *index_key) {
-  if (doc_equal_bytes(k->pattern, index_key)) return true; // as for most reads by the shard key
+  if (doc_equal_bytes(k->pattern, index_key)) return true; // the usual case for reads by the shard key
   bson_iter_t mine = doc_iter(k->pattern);
   bson_iter_t its = doc_iter(index_key);
   while (bson_iter_next(&mine)) {
@@ -237,7 +238,7 @@ bool bound_is_all(const bson_t *bound, bson_type_t type) {
 struct key bound_end(struct arena *a, const bson_t *max) {
   struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
   key_append_doc(&b, max, NULL);
-  // No encoding is a prefix of another one, so this sorts behind the bound's own and before nothing that exists.
+  // No encoding is a prefix of another, so the extra byte sorts the result directly after the bound's own encoding.
   if (bound_is_all(max, BSON_TYPE_MAXKEY)) buf_add_byte(&b, 0xff);
   return key_copy(a, &b);
 }

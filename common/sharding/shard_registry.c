@@ -1,7 +1,7 @@
-// The shards by name, as replica sets to talk to.
+// Maps the names of shards to their replica sets. See catalog_client.h.
 //
-// Filled from config.shards: at first use, when a name is not known, and when asked to reload. One reload at a time;
-// whoever waited for one that began after his question takes its outcome.
+// The registry is loaded from config.shards at its first use, when a name is unknown, and on request. One reload runs
+// at a time. A waiting operation shares the outcome of a reload that began after its own request.
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +15,8 @@
 enum {
   LOOK_MS = 5000,
   FOLLOW_MS = 500,
-  // In a larger cluster a set is watched from its first use on: else every shard would keep asking every other one.
+  // In a cluster with more shards, a set is monitored only from its first use. Otherwise every shard would keep polling
+  // every other shard.
   WATCHED_AHEAD = 64,
 };
 
@@ -23,17 +24,17 @@ struct shard_registry {
   struct loop *loop;
   struct remotes *remotes;
   struct replica_set *config;
-  struct map *sets;          // of replica_sets_get()
-  struct arena *arena;       // of `shards`; replaced with them
+  struct map *sets;          // the monitors, managed by replica_sets_get()
+  struct arena *arena;       // holds `shards`, and is replaced with them
   struct shard_type *shards; // sorted by name
   size_t n_shards;
-  uint64_t topology_time; // the highest of theirs
+  uint64_t topology_time; // the highest topologyTime of the shards
   bool loaded;
   struct mutex reloading;
-  int64_t looked_ms;         // when it was looked whether a silent shard has other hosts
-  uint64_t begun, finished;  // reloads: numbers of the last one begun and the last one that succeeded
+  int64_t looked_ms;         // the time of the last reload for a shard that does not reply
+  uint64_t begun, finished;  // the numbers of the last reload that has begun, and of the last that has succeeded
   uint64_t failed;           // the number of the last reload that reached no config server
-  struct error search_error; // of that reload
+  struct error search_error; // the error of that reload
 };
 
 struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, struct replica_set *config) {
@@ -65,7 +66,7 @@ static bool watch(struct shard_registry *g, const struct shard_type *s, struct e
   return monitor_of(g, s, err) || error_prefix(err, "shard %s", s->name);
 }
 
-// Takes over what was read.
+// Replaces the list of shards with the documents that were read.
 static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struct error *err) {
   // Until a router has seen a shard, it follows any config servers, because they may be an empty replacement.
   if (n) replica_set_adopt_cluster(g->config);
@@ -117,7 +118,7 @@ bool shard_registry_reload(struct operation *op, struct shard_registry *g, struc
   return ok;
 }
 
-// invariant: adding and removing a shard each leave a row with a topologyTime above all earlier ones
+// Invariant: both adding and removing a shard leave a document whose topologyTime is above all earlier ones.
 bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err) {
   if (!g->loaded) return shard_registry_reload(op, g, err);
   const bson_t **docs;
@@ -139,7 +140,8 @@ struct replica_set *shard_registry_find(const struct shard_registry *g, const ch
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
                                        struct error *err) {
   struct replica_set *set = shard_registry_find(g, shard);
-  // All members of a silent one may have been replaced while nobody here looked: config.shards has the new ones.
+  // If no member of the shard replies, all of them may have been replaced unnoticed. config.shards then has the new
+  // hosts.
   int64_t now = loop_now_ms(op->loop);
   if (set && !replica_set_primary(set) && replica_set_primary(g->config) && now - g->looked_ms >= LOOK_MS &&
       !replica_set_answers(op, set)) {

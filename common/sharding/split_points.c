@@ -1,17 +1,17 @@
 // Split points: counting index entries. See split_points.h for how a caller drives this.
 //
-// By size: after every K = chunk size / average size entries the next new key becomes a point; the first key of the
-// range counts for the first piece although it can be no point. If the last piece would stay under 80 % of K, the last
-// points (three at most) are placed again, evenly (one more scan), or the last one is dropped when the surplus is
-// small.
+// SPLIT_BY_SIZE makes the next distinct key a split point after every K entries, where K is the chunk size divided by
+// the average document size. The range's first key counts toward the first piece, but it cannot be a split point. If
+// the last piece would have less than 80% of K, a second scan spreads up to three of the last points evenly. If that
+// piece is very small, the last point is dropped instead.
 #include "common/sharding/split_points.h"
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 
 enum {
-  REPOSITIONED_MAX = 3,         // points that are placed again at most
-  DEFAULT_MAX_OBJECTS = 250000, // splitVector's
+  REPOSITIONED_MAX = 3,         // the most points that the second scan moves
+  DEFAULT_MAX_OBJECTS = 250000, // the default of splitVector
   BYTES_PER_ITEM_IN_REPLY = 7,  // array element overhead
   JUMBO_FACTOR = 2,             // a range with more documents than this many average chunks cannot migrate
   JUMBO_EMPTY = 250001,         // the limit if there is no average
@@ -26,15 +26,15 @@ struct point {
 struct split_points {
   struct arena *arena;
   struct split_spec spec;
-  int64_t piece; // entries a piece (K)
+  int64_t piece; // the entries in a piece (K)
   int64_t count; // entries since the last point
   int64_t total; // entries of the first scan
   int scan;      // 0: the first, 1: the second
   bool started;  // an entry was seen in this scan
   bool several;  // the first scan met two different keys
   bool done, too_big;
-  size_t wanted;          // second scan: how many points in all
-  struct key first, last; // of the range; the last point (or the first key)
+  size_t wanted;          // the total number of points that the second scan must reach
+  struct key first, last; // the range's first key, and the last point (or the first key if there is none)
   int64_t reply_bytes;
   struct point *points;
   size_t n, cap;
@@ -68,8 +68,8 @@ static struct key copy_key(struct arena *a, struct key k) {
   return (struct key){arena_memdup(a, k.data, k.len), k.len};
 }
 
-// splitVector looks for more than K entries, and its count begins with the first entry in every scan; by size it is K
-// or more, and in the second scan no point may come before the previous one.
+// Returns true if the current piece has enough entries. SPLIT_BY_SIZE needs at least K, whereas splitVector needs more
+// than K. The count starts at the first entry of each scan.
 static bool piece_is_full(const struct split_points *s) {
   return s->spec.policy == SPLIT_BY_SIZE ? s->count >= s->piece : s->count > s->piece;
 }
@@ -91,7 +91,7 @@ bool split_points_feed(struct split_points *s, struct key key) {
   }
   s->count++;
   if (first && s->scan == 0) return false; // the first key of the range is no split point
-  // A frequent key is left whole: the next distinct one is taken.
+  // A split point must differ from the previous one, so a frequent key extends its piece to the next distinct key.
   return piece_is_full(s) && key_compare(key, s->last) != 0;
 }
 
@@ -112,11 +112,11 @@ bool split_points_enough(const struct split_points *s) {
   if (s->too_big) return true;
   if (s->scan == 1 && s->spec.policy == SPLIT_BY_SIZE) return s->n >= s->wanted;
   if (s->spec.policy == SPLIT_MEDIAN) return s->n >= 1;
-  int64_t beyond = s->spec.policy == SPLIT_BY_SIZE ? 1 : 0; // one point more decides about the piece before it
+  int64_t beyond = s->spec.policy == SPLIT_BY_SIZE ? 1 : 0; // an extra point shows that the piece before it is full
   return s->spec.limit > 0 && (int64_t)s->n >= s->spec.limit + beyond;
 }
 
-// Forgets points from the n-th on; counting begins anew behind the one before.
+// Discards the points from index n on. Counting restarts after the last remaining point.
 static void truncate_to(struct split_points *s, size_t n) {
   for (; s->n > n; s->n--) s->reply_bytes -= (int64_t)s->points[s->n - 1].document->len + BYTES_PER_ITEM_IN_REPLY;
   s->last = n ? s->points[n - 1].key : s->first;
@@ -130,13 +130,13 @@ static bool scan_again(struct split_points *s) {
   return false;
 }
 
-// The last piece of a first scan by size. true: nothing is left to do.
+// Evens out the last pieces after the first scan of SPLIT_BY_SIZE. Returns true if no second scan is needed.
 static bool even_out(struct split_points *s) {
   bool full_enough = (double)s->count >= 0.8 * (double)s->piece;
   if (full_enough || s->n == 0 || s->too_big) return true;
   int64_t moving = s->n < REPOSITIONED_MAX ? (int64_t)s->n : REPOSITIONED_MAX;
   int64_t piece = s->piece - (s->piece - s->count) / (moving + 1);
-  if (s->count < s->piece - piece) { // a small surplus: the last piece stays bigger
+  if (s->count < s->piece - piece) { // a tiny last piece joins the one before it
     truncate_to(s, s->n - 1);
     return true;
   }

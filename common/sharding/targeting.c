@@ -1,4 +1,5 @@
-// Which shards a filter concerns: the one chunk of a fixed key, or the chunks that the filter's bounds reach.
+// Finds the shards that a filter targets. They own either the one chunk of an exact key, or the chunks that overlap the
+// filter's bounds.
 #include "common/sharding/targeting.h"
 
 #include <stdlib.h>
@@ -29,7 +30,8 @@ static void remove_bounds(struct arena *a, struct field_bounds *f) {
   f->n = 1;
 }
 
-// Strings compare otherwise under a collation than in the routing table: such a field says nothing.
+// Removes a field's bounds if they involve strings. The routing table orders strings differently from a collation, so
+// such bounds cannot restrict the targets.
 static void widen(struct arena *a, struct field_bounds *f) {
   for (size_t i = 0; i < f->n; i++) {
     if (!value_may_collate(&f->intervals[i].low) && !value_may_collate(&f->intervals[i].high)) continue;
@@ -48,8 +50,8 @@ static struct key encode(struct arena *a, const bson_value_t *v) {
   return key_copy(a, &b);
 }
 
-// Fields 0..multiplied-1 are points, field `multiplied` has the interval i, later ones contribute their first start and
-// last end.
+// Adds the owners of one range of keys. The fields before `multiplied` are single points, and the field `multiplied`
+// contributes its interval i. Each later field contributes the start of its first interval and the end of its last.
 static void target_range(struct collector *t, const struct chunk_map *m, const struct index_bounds *b,
                          size_t multiplied, size_t i) {
   __attribute__((cleanup(buf_cleanup))) struct buf low = {0}, high = {0};
@@ -101,7 +103,7 @@ bool target_filter(struct arena *a, const struct chunk_map *m, const struct matc
   bool in_or, unbounded = match_text(filter, &in_or) || match_always_false(filter);
   for (size_t i = 0; unbounded && i < bounds.n_fields; i++) remove_bounds(a, &bounds.fields[i]);
   if (!target_bounds(&t, m, &bounds, simple_collation, match_budget(filter), err)) return false;
-  // A contradiction: some shard must answer "nothing".
+  // The filter is contradictory, but one shard must still produce the empty reply.
   if (t.owners.n == 0) return target_one(a, m, shard_key_global_min(key, a), false, out);
   qsort(t.owners.names, t.owners.n, sizeof *t.owners.names, string_list_compare);
   *out = (struct targets){.shards = t.owners.names, .n = t.owners.n};
