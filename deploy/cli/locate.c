@@ -17,6 +17,8 @@
 
 // Has the form of ROUTERS_VARIABLE.
 #define CONFIG_SERVERS_VARIABLE "SHARDLET_COMPOSE_CONFIG_SERVERS"
+// The value of CLUSTER_VARIABLE for the cluster of a container without a launcher. A directory has an absolute path there.
+#define CONTAINER_CLUSTER "container"
 
 static struct {
   const char *folder; // NULL if no data directory is selected
@@ -150,10 +152,24 @@ static const char *direct_uri(const struct command_line *line, bool with_config_
 
 // --- the selection ---
 
+static bool is_uri(const char *cluster) {
+  return strstr(cluster, "mongodb://") == cluster;
+}
+
+static bool explain_unknown_folder(struct error *err) {
+  return error_set(err, ERR_BadValue,
+                   "This command needs the cluster's data directory, which the enclosing 'shardlet watch' does not "
+                   "know. Add --data DIR.");
+}
+
 void locate_select(const struct command_line *line, bool changes) {
   struct arena *a = line->arena;
+  const char *inherited = locate_is_implicit(line) ? getenv(CLUSTER_VARIABLE) : NULL;
+  bool inherits_uri = inherited && is_uri(inherited),
+       inherits_container = inherited && !strcmp(inherited, CONTAINER_CLUSTER) && direct_uri(line, false);
+  if (inherits_uri) options_set(line->options, "uri", inherited);
   const char *uri = options_string(line->options, "uri", NULL);
-  const char *folder = uri ? NULL : find_folder(a, line->options, changes, &selected.err);
+  const char *folder = uri || inherits_container ? NULL : find_folder(a, line->options, changes, &selected.err);
   struct cluster_shape shape = {0};
   char absolute[PATH_MAX];
   // In the image, a launcher's killed daemon leaves a file that suggests a container without a launcher.
@@ -161,11 +177,30 @@ void locate_select(const struct command_line *line, bool changes) {
       folder ? shape_read(a, folder, &shape) || folder_in_use(folder) : selected.err.code == ERR_BadValue;
   selected.is_direct = uri || (!has_launcher && locate_is_implicit(line) && direct_uri(line, false));
   selected.folder = selected.is_direct ? NULL : folder;
-  if (selected.is_direct) (void)explain_no_launcher(a, &selected.err);
+  if (inherits_uri)
+    (void)explain_unknown_folder(&selected.err);
+  else if (selected.is_direct)
+    (void)explain_no_launcher(a, &selected.err);
   if (selected.folder)
     user_commands_name_launcher(a, realpath(folder, absolute) ? absolute : folder, shape.port);
   else
     user_commands_name_uri(a, uri);
+}
+
+void locate_pass_to_game_day(const struct command_line *line) {
+  char absolute[PATH_MAX];
+  const char *cluster = options_string(line->options, "uri", CONTAINER_CLUSTER);
+  if (selected.folder) cluster = realpath(selected.folder, absolute) ? absolute : selected.folder;
+  (void)setenv(CLUSTER_VARIABLE, cluster, 1);
+  (void)setenv(GAME_DAY_VARIABLE, "1", 1);
+}
+
+bool locate_default_for_up(const struct command_line *line, struct error *err) {
+  const char *watched = getenv(GAME_DAY_VARIABLE) ? getenv(CLUSTER_VARIABLE) : NULL;
+  if (!watched || options_has(line->options, "data") || options_has(line->options, "temporary")) return true;
+  if (*watched != '/') return explain_unknown_folder(err);
+  options_set(line->options, "data", watched);
+  return true;
 }
 
 const char *locate_describe(const struct command_line *line) {

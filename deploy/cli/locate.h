@@ -12,14 +12,22 @@
 #include "deploy/cli/command_line.h"
 #include "deploy/cli/uri.h"
 
-// `shardlet test` sets this variable to its cluster's data directory, for the commands that the test suite runs.
+// `shardlet test` sets this variable to its cluster's data directory, for the commands that the test suite runs. In a
+// game day, it can also hold a connection string, or name the container's cluster.
 #define CLUSTER_VARIABLE "SHARDLET_CLUSTER"
+// This variable is set in a game day's script, where CLUSTER_VARIABLE also applies to `up` and `ready`.
+#define GAME_DAY_VARIABLE "SHARDLET_GAME_DAY"
 // A launcher writes the directory from which it was started to this file in its data directory.
 #define ORIGIN_FILE "cluster.origin"
 
 // Selects the cluster for the rest of the process, and names it in the commands that the process prints. It must precede
 // the other functions.
 void locate_select(const struct command_line *line, bool changes);
+// Makes the selected cluster the default of every command that this process's children run.
+void locate_pass_to_game_day(const struct command_line *line);
+// Gives `up` the watched cluster's directory if it runs in a game day and names none. Needs no locate_select(). Fails with
+// BadValue if the directory is unknown.
+bool locate_default_for_up(const struct command_line *line, struct error *err);
 // Returns the selected data directory, or NULL with the reason. Its cluster may be stopped.
 const char *selected_folder(struct error *err);
 // Like selected_folder(), but fails if the cluster is stopped.

@@ -11,6 +11,7 @@
 #include "deploy/cli/cluster/fault_commands.h"
 #include "deploy/cli/help.h"
 #include "deploy/cli/cluster/launcher.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/plan/command.h"
 #include "deploy/cli/ready.h"
 #include "deploy/cli/suggestions.h"
@@ -284,6 +285,7 @@ static int run_command(struct arena *a, const struct launcher_command *c, int ar
     print_help(a, c);
     return 0;
   }
+  if (c->run == launcher_up && !locate_default_for_up(&line, &err)) return print_error(&err);
   if (line.n_words <= c->max_words) return selects_cluster(c) ? run_on_cluster(c, &line) : c->run(c->name, &line);
   const char *extra = line.words[c->max_words];
   int shown = (int)strcspn(extra, "=:"); // the rest may be a password

@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/uri.h"
 #include "deploy/cli/watch/no_router.h"
 
@@ -67,6 +68,10 @@ static bool select_daemons(const struct command_line *line, struct uri *uri, str
   const struct options *o = line->options;
   if (options_has(o, "uri") && options_has(o, "port"))
     return error_set(err, ERR_BadValue, "--uri cannot be combined with --port.");
+  if (getenv(GAME_DAY_VARIABLE) && locate_is_implicit(line)) {
+    locate_select(line, false);
+    return locate_routers(line, uri, err);
+  }
   const char *local = arena_printf(line->arena, "mongodb://127.0.0.1:%ld/", options_int(o, "port", DEFAULT_PORT));
   return uri_parse(line->arena, options_string(o, "uri", local), uri, err);
 }

@@ -3,7 +3,6 @@
 // foreground process group, so the command can read the terminal and receives Ctrl-C directly.
 #include "deploy/cli/test/child.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,14 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/base/clock.h"
-#include "deploy/cli/cluster/folder.h"
+#include "deploy/cli/test/leftovers.h"
 
 enum {
   COMMAND_GRACE_SECONDS = 10, // from a forwarded signal until the command is killed
-  LEFTOVER_GRACE_MS = 2000,   // from SIGTERM until SIGKILL, for processes that the command leaves behind
-  KILL_WAIT_MS = 10000,
-  POLL_MS = 10,
   PARENT_DIED = SIGUSR1,
   START_GRACE = SIGUSR2, // starts the command's grace period, and is not forwarded
 };
@@ -56,35 +51,6 @@ int child_check_program(struct arena *a, const char *program, struct error *err)
 }
 
 // --- the supervisor ---
-
-static void signal_children(int number) {
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  DIR *processes = opendir("/proc");
-  if (!processes) return;
-  for (struct dirent *e; (e = readdir(processes));) {
-    long pid = strtol(e->d_name, NULL, 10);
-    const char *stat = pid > 0 ? file_text(a, arena_printf(a, "/proc/%ld/stat", pid)) : NULL;
-    const char *name_end = stat ? strrchr(stat, ')') : NULL; // ") S PARENT ..."
-    if (name_end && strlen(name_end) > 4 && strtol(name_end + 4, NULL, 10) == getpid()) (void)kill((pid_t)pid, number);
-  }
-  (void)closedir(processes);
-}
-
-// The children of a terminated process become children of this one, so the loop ends only when no descendant is left.
-// It gives up on a process that may not be signaled, such as one started with sudo.
-static void terminate_descendants(void) {
-  int64_t kill_at = clock_mono_ms() + LEFTOVER_GRACE_MS;
-  for (bool reaped = true; clock_mono_ms() < kill_at + KILL_WAIT_MS; reaped = false) {
-    pid_t pid;
-    while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) reaped = true;
-    if (pid < 0) return;
-    if (clock_mono_ms() >= kill_at)
-      signal_children(SIGKILL);
-    else if (reaped)
-      signal_children(SIGTERM);
-    (void)usleep(POLL_MS * 1000);
-  }
-}
 
 [[noreturn]] static void execute(const char *const *argv, const sigset_t *mask) {
   for (size_t i = 0; i < N_FORWARDED; i++) {
@@ -122,8 +88,8 @@ static int wait_for_command(pid_t command, pid_t parent, const sigset_t *watched
   return EXIT_FAILURE;
 }
 
-[[noreturn]] static void supervise(const char *const *argv, pid_t parent, const sigset_t *watched,
-                                   const sigset_t *mask) {
+[[noreturn]] static void supervise(const char *const *argv, pid_t parent, const sigset_t *watched, const sigset_t *mask,
+                                   bool spares_daemons) {
   (void)prctl(PR_SET_NAME, "shardlet-child");
   (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
   (void)prctl(PR_SET_PDEATHSIG, PARENT_DIED);
@@ -132,7 +98,7 @@ static int wait_for_command(pid_t command, pid_t parent, const sigset_t *watched
   if (command < 0) perror("shardlet: fork");
   closefrom(STDERR_FILENO + 1); // The caller must be able to close its connections.
   int code = command < 0 ? EXIT_CANNOT_EXECUTE : wait_for_command(command, parent, watched);
-  terminate_descendants();
+  leftovers_terminate(spares_daemons);
   _exit(code);
 }
 
@@ -186,7 +152,7 @@ struct child child_start(const char *const *argv, struct child_options options) 
   pid_t parent = getpid(), pid = caught ? -1 : fork();
   if (pid == 0 && options.output) redirect(options.output);
   if (pid == 0 && options.spares_output) (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-  if (pid == 0) supervise(argv, parent, &watched, &mask);
+  if (pid == 0) supervise(argv, parent, &watched, &mask, options.spares_daemons);
   if (pid < 0 && !caught) perror("shardlet: fork");
   if (!options.is_secondary) supervisor = pid;
   (void)sigprocmask(SIG_SETMASK, &mask, NULL);

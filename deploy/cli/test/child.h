@@ -1,4 +1,4 @@
-// Runs the user's command so that none of its processes outlives this program, even if that is killed.
+// Runs the user's command so that its processes do not outlive this program, even if that is killed.
 #ifndef SHARDLET_LAUNCHER_CHILD_H
 #define SHARDLET_LAUNCHER_CHILD_H
 
@@ -25,9 +25,10 @@ struct child {
 };
 
 struct child_options {
-  const char *output; // if it is not NULL, this file receives the output, and the command has no input
-  bool is_secondary;  // signals are not forwarded to the command; only one command at a time may lack this flag
-  bool spares_output; // the command prints on standard error instead of standard output
+  const char *output;  // if it is not NULL, this file receives the output, and the command has no input
+  bool is_secondary;   // signals are not forwarded to the command; only one command at a time may lack this flag
+  bool spares_output;  // the command prints on standard error instead of standard output
+  bool spares_daemons; // the daemons that the command has started keep running after it, as leftovers.h defines them
 };
 
 // Starts a command. If that fails or if a signal was caught before, the command has ended at once.

@@ -83,6 +83,7 @@ void environment_set(const struct command_line *line, const struct test_cluster 
   const char *uri = connection_string(cluster);
   for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) (void)setenv(usual[i], uri, 1);
   (void)setenv(CLUSTER_VARIABLE, cluster->data, 1);
+  (void)unsetenv(GAME_DAY_VARIABLE);
   for (const struct setting *s = NULL; (s = command_line_next(line, "env", s));) {
     size_t len = strcspn(s->text, "=");
     const char *value =

@@ -120,8 +120,5 @@ for (const [mode, seconds] of [['default', '5'], ['realistic', '15']]) {
 test('the example has the same incidents without a launcher', longOnly(), async t => {
   process.env.SHARDLET_SELF_RESTART = '1'; // as in compose.yaml
   const { uri } = await startWithoutLauncher(t, { shards: 2, members: 3, waitsForElections: true });
-  // Outside a container, the script's commands would select a launcher's cluster.
-  fs.mkdirSync(`${work}/bin`);
-  fs.writeFileSync(`${work}/bin/shardlet`, `#!/bin/sh\nexec '${program}' "$@" --uri ${uri}\n`, { mode: 0o755 });
-  await checkGameDay(uri, () => playExample(['watch', '--uri', uri], { PATH: `${work}/bin:${process.env.PATH}` }));
+  await checkGameDay(uri, () => playExample(['watch', '--uri', uri]));
 });

@@ -1,6 +1,7 @@
 #include "deploy/cli/watch/report/game_day.h"
 
 #include <libgen.h>
+#include <paths.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -13,6 +14,14 @@
 
 enum { POLL_MS = 200, LINGER_MS = 1500 }; // The probes need that long to see the effects of the command's last step.
 
+// The command must find this program even if it is not installed.
+static void extend_search_path(struct arena *a) {
+  const char *search = getenv("PATH");
+  char path[PATH_MAX];
+  if (realpath("/proc/self/exe", path))
+    (void)setenv("PATH", arena_printf(a, "%s:%s", search ? search : _PATH_DEFPATH, dirname(path)), 1);
+}
+
 int game_day_prepare(struct game_day *g, const struct command_line *line) {
   struct error err;
   *g = (struct game_day){line, .is_wanted = line->n_words || options_has(line->options, "report")};
@@ -20,21 +29,16 @@ int game_day_prepare(struct game_day *g, const struct command_line *line) {
     (void)error_set(&err, ERR_BadValue, "Put -- before the command, as in 'shardlet watch -- ./game-day.sh'.");
   if (line->n_before_dashes || !report_check_extensions(line, &err) || !report_settings_read(line, &g->settings, &err))
     return print_error(&err);
+  extend_search_path(line->arena);
   int code = line->n_words ? child_check_program(line->arena, line->words[0], &err) : 0;
   if (code) (void)print_error(&err);
   return code;
 }
 
-// The command finds this program even if it is not installed, and selects the same launcher's cluster.
-static void start_command(struct arena *a, struct game_day *g) {
-  const char *folder = locate_bypasses_launcher(g->line) ? NULL : selected_folder(&(struct error){0}),
-             *search = getenv("PATH");
-  char path[PATH_MAX];
-  if (folder && realpath(folder, path)) (void)setenv(CLUSTER_VARIABLE, path, 1);
-  if (search && realpath("/proc/self/exe", path))
-    (void)setenv("PATH", arena_printf(a, "%s:%s", search, dirname(path)), 1);
-  g->child =
-      child_start(g->line->words, (struct child_options){.spares_output = options_has(g->line->options, "json")});
+static void start_command(struct game_day *g) {
+  locate_pass_to_game_day(g->line);
+  g->child = child_start(g->line->words, (struct child_options){.spares_output = options_has(g->line->options, "json"),
+                                                                .spares_daemons = true});
   g->has_started = true;
 }
 
@@ -47,7 +51,7 @@ void game_day_run(struct operation *op, struct game_day *g, struct feed *f) {
     is_last = clock_mono_ms() >= end_ms || (g->is_interrupted && !g->child.supervisor);
     arena_reset(op->arena);
     run_record_requests(g->record, request_list_fetch(op, &reader));
-    if (g->line->n_words && g->may_start && !g->has_started && !g->is_interrupted) start_command(op->arena, g);
+    if (g->line->n_words && g->may_start && !g->has_started && !g->is_interrupted) start_command(g);
     if (g->has_started && child_poll(&g->child)) end_ms = BSON_MIN(end_ms, clock_mono_ms() + LINGER_MS);
   }
   connections_close(&fetcher.connections);
