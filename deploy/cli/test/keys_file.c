@@ -9,16 +9,26 @@
 #include "common/workload/key_traits.h"
 #include "common/workload/names.h"
 #include "deploy/cli/test/reading.h"
+#include "deploy/cli/test/yaml_comments.h"
 #include "deploy/cli/text.h"
 
 static const char introduction[] = "# Shard keys for 'shardlet test --config FILE'. The first matching rule applies.\n"
                                    "# Add 'shardAll: true' to shard all other collections by {_id: \"hashed\"}.\n";
+
+// Ends each comment that this file writes, so that the next update can tell it from the user's comments and replace it.
+static const char own_mark[] = " (from --saveKeys)";
+
+// The user's comments on a rule. They move with it, because an update can change the order of the rules.
+struct rule_comments {
+  struct buf above, beside;
+};
 
 // An existing file, split around its rules.
 struct existing {
   const char *text;
   size_t rules_start, rules_end; // in bytes
   struct shard_rules rules;
+  struct map *comments; // struct rule_comments by pattern; those that belong to no rule have the empty pattern
 };
 
 // Returns the offset at which a line starts, counting from 0.
@@ -44,6 +54,39 @@ static bool cannot_update(const struct output_file *file, const char *why, struc
                    why);
 }
 
+static void free_comments(void *comments) {
+  buf_free(&((struct rule_comments *)comments)->above);
+  buf_free(&((struct rule_comments *)comments)->beside);
+}
+
+static struct rule_comments *comments_of(struct arena *a, const struct existing *e, const char *pattern) {
+  struct rule_comments *comments = map_gets(e->comments, pattern);
+  if (comments) return comments;
+  comments = arena_zalloc(a, sizeof *comments);
+  arena_on_free(a, free_comments, comments);
+  (void)map_puts(e->comments, pattern, comments);
+  return comments;
+}
+
+static bool is_own(const struct yaml_comment *c) {
+  size_t len = strlen(c->text);
+  return c->is_alone && len >= strlen(own_mark) && !strcmp(c->text + len - strlen(own_mark), own_mark);
+}
+
+// A comment on a line of its own belongs to the next rule, and any other comment to the rule that precedes it.
+static void collect_comments(const struct yaml_text *y, struct existing *e) {
+  size_t next = 0;
+  for (const struct yaml_comment *c = yaml_comments_find(y, e->text, e->rules_start, e->rules_end); c->text; c++) {
+    while (next < e->rules.n && e->rules.all[next].line <= c->line) next++;
+    size_t owner = c->is_alone && next < e->rules.n ? next + 1 : next; // counting from 1
+    struct rule_comments *comments = comments_of(y->arena, e, owner ? e->rules.all[owner - 1].pattern : "");
+    if (!c->is_alone)
+      buf_printf(&comments->beside, "  %s", c->text);
+    else if (!is_own(c))
+      buf_printf(&comments->above, "  %s\n", c->text);
+  }
+}
+
 static bool find_rules(const struct output_file *file, const struct yaml_text *y, struct existing *e,
                        struct error *err) {
   const yaml_node_t *root = y->root;
@@ -62,6 +105,7 @@ static bool find_rules(const struct output_file *file, const struct yaml_text *y
     e->rules_start = offset_of_line(e->text, key->start_mark.line);
     e->rules_end = before_comments(e->text, e->rules_end);
   }
+  collect_comments(y, e);
   return true;
 }
 
@@ -76,7 +120,7 @@ static bool read_existing(struct arena *a, const struct output_file *file, struc
   struct yaml_text y = {.arena = a, .name = arena_printf(a, "--saveKeys: %s", file->shown), .is_file = true};
   struct stat about;
   size_t len = 0;
-  *e = (struct existing){.text = ""};
+  *e = (struct existing){.text = "", .comments = map_in_arena(a)};
   if (stat(file->path, &about) != 0 || !S_ISREG(about.st_mode)) return true;
   e->text = file_contents(a, file->path, &len);
   if (!e->text) return error_set(err, ERR_BadValue, "--saveKeys: cannot read %s: %s.", file->shown, strerror(errno));
@@ -87,21 +131,25 @@ static bool read_existing(struct arena *a, const struct output_file *file, struc
 }
 
 // Every name is quoted, so that YAML cannot read it as a number, an alias or a comment.
-static void add_rule(struct buf *out, const char *pattern, const bson_t *key) {
+static void add_rule(struct buf *out, const struct shard_rule *rule, struct rule_comments *comments) {
   enum { MAX_SIMPLE_KEY = 1000 }; // YAML requires "? " before a longer name
   __attribute__((cleanup(buf_cleanup))) struct buf name = {0};
-  text_add_quoted(&name, pattern);
+  text_add_quoted(&name, rule->pattern);
+  buf_printf(out, "%s", buf_str(&comments->above));
   buf_printf(out, name.len > MAX_SIMPLE_KEY ? "  ? %s\n  : " : "  %s: ", buf_str(&name));
-  buf_printf(out, key ? "{" : "false\n");
-  if (!key) return;
-  bson_iter_t it = doc_iter(key);
+  if (!rule->key) {
+    buf_printf(out, "false%s\n", buf_str(&comments->beside));
+    return;
+  }
+  buf_printf(out, "{");
+  bson_iter_t it = doc_iter(rule->key);
   for (const char *separator = ""; bson_iter_next(&it); separator = ", ") {
     buf_clear(&name);
     text_add_quoted(&name, bson_iter_key(&it));
     buf_printf(out, "%s%s%s: %s", separator, name.len > MAX_SIMPLE_KEY ? "? " : "", buf_str(&name),
                BSON_ITER_HOLDS_UTF8(&it) ? "\"hashed\"" : "1");
   }
-  buf_printf(out, "}\n");
+  buf_printf(out, "}%s\n", buf_str(&comments->beside));
 }
 
 static bool is_exact(const struct shard_rule *rule) {
@@ -131,17 +179,19 @@ static bool is_captured(const struct shard_rule *rules, size_t n, const char *pa
   return false;
 }
 
-// The comments precede the rules, so that the next update of the file replaces them. The new rules name single
-// collections, so they come before the existing patterns.
+// The new rules name single collections, so they come before the existing patterns.
 static void add_rules(struct arena *a, struct buf *out, const struct collection_summary *collections, size_t n,
-                      const struct shard_rules *existing) {
+                      const struct existing *e) {
+  const struct shard_rules *existing = &e->rules;
+  struct rule_comments *general = comments_of(a, e, "");
   struct shard_rule *rules = arena_zalloc(a, (n + existing->n) * sizeof *rules);
   struct map *written = map_in_arena(a);
   size_t n_rules = 0;
-  buf_printf(out, "shardKeys:\n");
+  buf_printf(out, "shardKeys:%s\n%s", buf_str(&general->beside), buf_str(&general->above));
   for (const struct collection_summary *c = collections; c < collections + n; c++) {
     const char *pattern = c->pattern ? c->pattern : c->ns;
-    if (c->evidence) buf_printf(out, "  # %s\n", text_plain(a, arena_printf(a, "%s: %s", pattern, c->evidence)));
+    if (c->evidence)
+      buf_printf(out, "  # %s%s\n", text_plain(a, arena_printf(a, "%s: %s", pattern, c->evidence)), own_mark);
     if ((c->best_key || c->keep_unsharded) && rules_pattern_is_valid(pattern) && !map_puts(written, pattern, written))
       rules[n_rules++] = (struct shard_rule){pattern, c->best_key};
   }
@@ -160,7 +210,7 @@ static void add_rules(struct arena *a, struct buf *out, const struct collection_
   for (size_t i = 0; i < existing->n; i++) {
     if (!map_gets(written, existing->all[i].pattern)) rules[n_rules++] = existing->all[i];
   }
-  for (size_t i = 0; i < n_rules; i++) add_rule(out, rules[i].pattern, rules[i].key);
+  for (size_t i = 0; i < n_rules; i++) add_rule(out, &rules[i], comments_of(a, e, rules[i].pattern));
   if (!n_rules) buf_printf(out, "  {}\n");
 }
 
@@ -171,7 +221,7 @@ bool keys_file_format(struct arena *a, const struct output_file *file, const str
   if (!*e.text) buf_printf(out, "%s", introduction);
   buf_add(out, e.text, e.rules_start);
   if (e.rules_start && e.text[e.rules_start - 1] != '\n') buf_add_byte(out, '\n');
-  add_rules(a, out, collections, n, &e.rules);
+  add_rules(a, out, collections, n, &e);
   buf_printf(out, "%s", e.text + e.rules_end);
   return true;
 }
@@ -194,6 +244,9 @@ bool keys_file_set_shards(struct arena *a, const struct output_file *file, size_
   }
   contents->len = start;
   if (start && text[start - 1] != '\n') buf_add_byte(contents, '\n');
-  buf_printf(contents, "shards: %zu\n%s", shards, text + end);
+  buf_printf(contents, "shards: %zu", shards);
+  for (const struct yaml_comment *c = yaml_comments_find(&y, text, start, end); c->text; c++)
+    buf_printf(contents, "  %s", c->text);
+  buf_printf(contents, "\n%s", text + end);
   return true;
 }

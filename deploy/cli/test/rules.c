@@ -126,10 +126,20 @@ bool rules_have_key(const struct shard_rules *rules) {
   return false;
 }
 
+// The rule at `index` does not exist if an earlier source has overridden it.
+static void set_line(struct shard_rules *rules, size_t index, const yaml_node_t *node) {
+  if (index < rules->n) rules->all[index].line = node->start_mark.line;
+}
+
 static bool add_mapping_or_string(struct shard_rules *rules, const struct yaml_text *y, const yaml_node_t *node,
                                   struct error *err) {
   const char *text = yaml_text_scalar(node), *place = yaml_text_place(y, node);
-  if (text) return rules_add_text(y->arena, rules, text, arena_printf(y->arena, "%s: the rule", place), err);
+  size_t n = rules->n;
+  if (text) {
+    if (!rules_add_text(y->arena, rules, text, arena_printf(y->arena, "%s: the rule", place), err)) return false;
+    set_line(rules, n, node);
+    return true;
+  }
   if (node->type != YAML_MAPPING_NODE)
     return error_set(err, ERR_BadValue, "%s: expected a rule such as shop.orders: {customerId: 1}.", place);
   for (const yaml_node_pair_t *p = node->data.mapping.pairs.start; p < node->data.mapping.pairs.top; p++) {
@@ -142,6 +152,8 @@ static bool add_mapping_or_string(struct shard_rules *rules, const struct yaml_t
                        "pattern in straight quotes.",
                        place);
     if (!add_rule(rules, yaml_text_scalar(pattern), place, y, yaml_text_node(y, p->value), err)) return false;
+    set_line(rules, n, pattern);
+    n = rules->n;
   }
   return true;
 }

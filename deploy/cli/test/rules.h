@@ -7,6 +7,7 @@
 struct shard_rule {
   const char *pattern; // "shop.*"
   const bson_t *key;   // NULL leaves the collections unsharded
+  size_t line;         // where the rule begins in its file, counting from 0
 };
 
 struct shard_rules {      // all zero when empty

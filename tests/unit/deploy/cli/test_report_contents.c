@@ -297,6 +297,40 @@ static void a_saved_pattern_changes_no_other_collection(void **state) {
   }
 }
 
+static void write_keys(const char *path, const char *text) {
+  FILE *file = fopen(path, "we");
+  assert_true(file && fputs(text, file) >= 0 && !fclose(file));
+}
+
+static void saving_keys_keeps_the_comments_of_the_user(void **state) {
+  static const char *const rows[][2] = {
+      {"shardKeys: # header\n  # above z\n  a.z: {k: 1} # beside z\n  a.c: false # beside c\n  # last\nshards: 2\n",
+       "shardKeys:  # header\n|\"a.c\": {\"k\": 1}  # beside c\n  # above z\n  \"a.z\": {\"k\": 1}  # beside z\n  # "
+       "last\n"},
+      {"\ufeffshardKeys: {\"a.\u00e9\u00e9 #x\": false} # one\r\n", "#x\": false  # one\n"},
+      {"shardKeys:\n  - a.x={k:1} # x\n\t# y\n  - a.y:\n      k: 1 # first\n      # second\n      m: 1\n",
+       "\"a.x\": {\"k\": 1}  # x\n  # y\n  # second\n  \"a.y\": {\"k\": 1, \"m\": 1}  # first\n"},
+      {"shardKeys:\n  # none yet\n  {}\n", "shardKeys:\n  # none yet\n"},
+  };
+  const char *path = TEXT("%s/commented.yaml", scratch_folder);
+  const struct report *r =
+      report_of(JSON("{'collections':[{'ns':'a.c','applicationOperations':{'all':1}," CHOSEN "'advice':'keep'},"
+                     "{'ns':'a.few','applicationOperations':{'all':1},'advice':'too-few-operations'}]}"),
+                failing_on(""));
+  for (size_t i = 0; i < ROWS(rows); i++) {
+    write_keys(path, rows[i][0]);
+    const char *keys = saved_keys(r, path);
+    assert_parts(keys, rows[i][1]);
+    assert_int_equal(occurrences(keys, "# a.few: "), 1);
+    write_keys(path, keys);
+    assert_string_equal(saved_keys(r, path), keys);
+  }
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {};
+  buf_printf(&text, "shards: 2 # agreed\nshardAll: true\n");
+  assert_true(keys_file_set_shards(memory, &(struct output_file){path, path}, 3, true, &text, &(struct error){}));
+  assert_string_equal(buf_str(&text), "shards: 3  # agreed\nshardAll: true\n");
+}
+
 static void accepted_errors_are_not_called_absent(void **state) {
   for (int i = 0; i < 4; i++) {
     const bson_t *reply = JSON("{'errors':{'tried':1},'findings':[%s]}", i / 2 ? "{'kind':'unhandled-error'}" : "");
@@ -327,6 +361,7 @@ static void an_event_states_its_outcome(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
+      cmocka_unit_test(saving_keys_keeps_the_comments_of_the_user),
       cmocka_unit_test(causes_have_the_same_rank_in_any_combination),
       cmocka_unit_test(a_summary_states_only_what_the_run_supports),
       cmocka_unit_test(a_collection_has_the_same_advice_beside_any_others),
