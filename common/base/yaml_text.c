@@ -69,9 +69,18 @@ static bool check_nodes(const struct yaml_text *y, struct error *err) {
   return true;
 }
 
+// YAML and MongoDB allow tabs on a line that is blank or has only a comment, but libyaml takes them for indentation.
+static void replace_insignificant_tabs(char *text) {
+  for (char *line = text; *line; line = strchrnul(line, '\n'), line += *line != 0) {
+    size_t blanks = strspn(line, " \t");
+    if (strchr("#\n", line[blanks])) memset(line, ' ', blanks);
+  }
+}
+
 bool yaml_text_parse(struct yaml_text *y, const char *bytes, size_t len, struct error *err) {
-  const char *text = text_from_bytes(y->arena, y->name, bytes, len, TEXT_SETTINGS, err);
+  char *text = text_from_bytes(y->arena, y->name, bytes, len, TEXT_SETTINGS, err);
   if (!text) return false;
+  replace_insignificant_tabs(text);
   len = strlen(text);
   __attribute__((cleanup(yaml_parser_delete))) yaml_parser_t parser;
   yaml_document_t *second;

@@ -90,6 +90,10 @@ test('configuration files and keys are read in the encoding of their byte order 
   }
 });
 
+test('a tab may stand on a blank line or before a comment', () => withMongod(
+  ['-f', file('\t\noperationProfiling:\n  mode: off\n\t\n \t# agreed\n  slowOpThresholdMs: 7\n\t')],
+  async ({ admin }) => assert.equal((await admin({ profile: -1 })).slowms, 7)));
+
 test('noauth=false turns access control on, as in MongoDB', () => withMongod(['-f', file('noauth=False\n')],
   ({ admin }) => assert.rejects(admin({ getCmdLineOpts: 1 }), { code: 13 })));
 
