@@ -73,7 +73,7 @@ static bool finish_lines(const char *name, struct buf *text, enum text_kind kind
                        "%s, line %zu has a zero byte, as UTF-16 without a byte order mark does. Save the file with the "
                        "encoding UTF-8",
                        name, line);
-    if (!in_comment && *c == *TEXT_INVALID && !strncmp(c, TEXT_INVALID, strlen(TEXT_INVALID)))
+    if (!in_comment && kind != TEXT_PEM && *c == *TEXT_INVALID && !strncmp(c, TEXT_INVALID, strlen(TEXT_INVALID)))
       return error_set(err, ERR_BadValue, "%s, line %zu " TEXT_INVALID_REASON, name, line);
     if (c[0] == '\r' && c[1] == '\n') continue;
     bool ends_line = *c == '\r' || *c == '\n';

@@ -12,6 +12,7 @@
 enum text_kind {
   TEXT_PLAIN,
   TEXT_SETTINGS, // an invalid byte is allowed after a #, and text_file_read() accepts at most 1 MB
+  TEXT_PEM,      // an invalid byte is allowed anywhere, because OpenSSL skips the text around a file's blocks
 };
 
 // Returns the text in the arena, without the byte order mark, and with "\n" for every kind of line end. Returns NULL if

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/base/memory.h"
+#include "common/base/text_file.h"
 
 enum { RECORD_BYTES = 16 * 1024 };
 
@@ -89,29 +90,99 @@ static bool unusable(const struct options *o, const char *option, struct error *
   return error_set(err, ERR_BadValue, "--%s: cannot use %s: %s", option, options_string(o, option, ""), take_reason());
 }
 
+static void free_bio(void *bio) {
+  BIO_free(bio);
+}
+
+// Returns the decoded text of an option's file, because OpenSSL itself cannot read one that was saved as UTF-16.
+static BIO *open_pem(struct arena *a, const struct options *o, const char *option, struct error *err) {
+  struct error why;
+  const char *text = text_file_read(a, options_string(o, option, ""), TEXT_PEM, &why);
+  if (!text) return error_null(err, ERR_BadValue, "--%s needs a PEM file: %s", option, why.message);
+  BIO *bio = BIO_new_mem_buf(text, -1);
+  arena_on_free(a, free_bio, bio);
+  return bio;
+}
+
+// OpenSSL reports the end of a file as a missing block, which is an error only if the file had no block at all.
+static bool is_end_of_blocks(size_t n_blocks) {
+  if (!n_blocks || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return false;
+  ERR_clear_error();
+  return true;
+}
+
+// The first certificate is the daemon's own, and the others are those of its intermediate authorities.
+static bool use_chain(SSL_CTX *ctx, BIO *pem) {
+  size_t n = 0;
+  for (X509 *certificate; (certificate = PEM_read_bio_X509_AUX(pem, NULL, NULL, "")); n++) {
+    bool used = n ? SSL_CTX_add1_chain_cert(ctx, certificate) : SSL_CTX_use_certificate(ctx, certificate);
+    X509_free(certificate);
+    if (!used) return false;
+  }
+  return is_end_of_blocks(n);
+}
+
+// Without a password, even an empty one, OpenSSL would ask for it at the terminal.
+static bool use_key(SSL_CTX *ctx, BIO *pem, const char *password) {
+  EVP_PKEY *key = PEM_read_bio_PrivateKey(pem, NULL, NULL, (void *)password);
+  bool used = key && SSL_CTX_use_PrivateKey(ctx, key) == 1 && SSL_CTX_check_private_key(ctx) == 1;
+  EVP_PKEY_free(key);
+  return used;
+}
+
 static bool load_identity(SSL_CTX *ctx, const struct tls *t, bool of_cluster, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const struct options *o = t->options;
   const char *option = of_cluster ? "tlsClusterFile" : own,
              *password = of_cluster ? "tlsClusterPassword" : own_password;
-  const char *path = options_string(o, option, "");
-  // Without a password here, OpenSSL would prompt for one on the terminal.
-  SSL_CTX_set_default_passwd_cb_userdata(ctx, (void *)(of_cluster ? t->cluster_password : t->password));
-  if (SSL_CTX_use_certificate_chain_file(ctx, path) != 1) return unusable(o, option, err);
-  if (SSL_CTX_use_PrivateKey_file(ctx, path, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ctx) == 1) return true;
-  return error_set(err, ERR_BadValue,
+  BIO *pem = open_pem(a, o, option, err);
+  if (!pem) return false;
+  if (!use_chain(ctx, pem) || BIO_reset(pem) != 1) return unusable(o, option, err);
+  return use_key(ctx, pem, of_cluster ? t->cluster_password : t->password) ||
+         error_set(err, ERR_BadValue,
                    "--%s: %s has to hold the certificate's private key, too, and --%s its password if it has one: %s",
-                   option, path, password, take_reason());
+                   option, options_string(o, option, ""), password, take_reason());
+}
+
+// A server sends the names of these authorities, so that a client with several certificates can choose one.
+static bool load_authorities(SSL_CTX *ctx, const struct options *o, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  BIO *pem = open_pem(a, o, "tlsCAFile", err);
+  if (!pem) return false;
+  size_t n = 0;
+  for (X509 *certificate; (certificate = PEM_read_bio_X509_AUX(pem, NULL, NULL, "")); n++) {
+    bool added =
+        X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), certificate) && SSL_CTX_add_client_CA(ctx, certificate);
+    X509_free(certificate);
+    if (!added) return unusable(o, "tlsCAFile", err);
+  }
+  return is_end_of_blocks(n) || unusable(o, "tlsCAFile", err);
+}
+
+// `is_optional` accepts a file without a list.
+static bool load_revocations(SSL_CTX *ctx, const struct options *o, const char *option, bool is_optional,
+                             struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  BIO *pem = open_pem(a, o, option, err);
+  if (!pem) return false;
+  size_t n = 0;
+  for (X509_CRL *list; (list = PEM_read_bio_X509_CRL(pem, NULL, NULL, "")); n++) {
+    bool added = X509_STORE_add_crl(SSL_CTX_get_cert_store(ctx), list);
+    X509_CRL_free(list);
+    if (!added) return unusable(o, option, err);
+  }
+  return is_end_of_blocks(n + is_optional) || unusable(o, option, err);
 }
 
 static bool load_trust(SSL_CTX *ctx, const struct options *o, struct error *err) {
-  const char *authorities = options_string(o, "tlsCAFile", NULL), *revoked = options_string(o, "tlsCRLFile", NULL);
-  if (!(authorities ? SSL_CTX_load_verify_file(ctx, authorities) : SSL_CTX_set_default_verify_paths(ctx)))
-    return unusable(o, "tlsCAFile", err);
-  if (!revoked) return true;
-  X509_STORE *store = SSL_CTX_get_cert_store(ctx);
-  if (!X509_load_crl_file(X509_STORE_add_lookup(store, X509_LOOKUP_file()), revoked, X509_FILETYPE_PEM))
-    return unusable(o, "tlsCRLFile", err);
-  return X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
+  bool has_authorities = options_has(o, "tlsCAFile");
+  if (has_authorities && !load_authorities(ctx, o, err)) return false;
+  if (!has_authorities && !SSL_CTX_set_default_verify_paths(ctx)) return unusable(o, "tlsCAFile", err);
+  if (!options_has(o, "tlsCRLFile")) return true;
+  // OpenSSL also takes revocation lists from the file of the authorities.
+  return (!has_authorities || load_revocations(ctx, o, "tlsCAFile", true, err)) &&
+         load_revocations(ctx, o, "tlsCRLFile", false, err) &&
+         X509_STORE_set_flags(SSL_CTX_get_cert_store(ctx), X509_V_FLAG_CRL_CHECK);
 }
 
 static bool disable_protocols(SSL_CTX *ctx, const char *list, struct error *err) {
@@ -166,15 +237,6 @@ static bool is_in_date(const SSL_CTX *ctx, struct error *err) {
          error_set(err, ERR_BadValue, "the certificate has expired, or is not valid yet");
 }
 
-// Sends the names of the accepted authorities, so that a client with several certificates can choose one.
-static bool announce_authorities(SSL_CTX *ctx, const struct options *o, struct error *err) {
-  if (!options_has(o, "tlsCAFile")) return true;
-  STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(options_string(o, "tlsCAFile", ""));
-  if (!names) return unusable(o, "tlsCAFile", err);
-  SSL_CTX_set_client_CA_list(ctx, names);
-  return true;
-}
-
 // The caller must free *c, even after a failure.
 static bool load_contexts(const struct tls *t, struct contexts *c, struct error *err) {
   const struct options *o = t->options;
@@ -183,8 +245,8 @@ static bool load_contexts(const struct tls *t, struct contexts *c, struct error 
   if (!options_has(o, own)) return configure(c->outgoing, o, SSL_VERIFY_PEER, err); // a client without a certificate
   return configure(c->incoming, o, client_verification(o), err) && configure(c->outgoing, o, SSL_VERIFY_PEER, err) &&
          load_identity(c->incoming, t, false, err) &&
-         load_identity(c->outgoing, t, options_has(o, "tlsClusterFile"), err) &&
-         announce_authorities(c->incoming, o, err) && is_in_date(c->incoming, err) && is_in_date(c->outgoing, err);
+         load_identity(c->outgoing, t, options_has(o, "tlsClusterFile"), err) && is_in_date(c->incoming, err) &&
+         is_in_date(c->outgoing, err);
 }
 
 const char *tls_option_path(struct arena *a, const struct options *o, const char *name) {

@@ -52,6 +52,17 @@ export async function certificatesAreChecked() {
   assert.doesNotMatch(await options(showing('carol')), /key's-secret/);
   for (const secure of [showing(), showing('forged'), showing('elsewhere'), { ...showing('carol'), maxVersion: 'TLSv1.2' }]) await assert.rejects(options(secure));
 
+  // Windows PowerShell saves files as UTF-16, and an export from PKCS #12 can put Latin-1 between the blocks.
+  const wide = name => write(`wide-${name}`, Buffer.from(`\ufeff${fs.readFileSync(file(name), 'utf8').replaceAll('\n', '\r\n')}`, 'utf16le'));
+  const annotated = write('annotated.crt', Buffer.from(`friendlyName: f\xfcr alle\n${fs.readFileSync(file('ca.crt'))}`, 'latin1'));
+  for (const [i, ca] of [wide('ca.crt'), annotated].entries()) {
+    const saved = await daemon(`saved${i}`, '--standalone', '--tlsMode', 'requireTLS', ...identity, '--tlsCertificateKeyFile', wide('server.pem'),
+      '--tlsCAFile', ca, '--tlsCRLFile', wide('ca.crl'));
+    const ping = async name => (await (await wire(saved.port, showing(name)))('admin', { ping: 1 })).ok;
+    assert.equal(await ping('carol'), 1);
+    await assert.rejects(ping('elsewhere'));
+  }
+
   const lax = await daemon('lax', '--standalone', '--auth', '--tlsMode', 'requireTLS', ...identity, '--tlsAllowInvalidCertificates');
   const forged = await wire(lax.port, showing('forged')), x509 = { authenticate: 1, mechanism: 'MONGODB-X509' };
   await forged('$external', { createUser: 'CN=carol,O=Shop\\, Inc.', roles: [] });
