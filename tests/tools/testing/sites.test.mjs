@@ -145,6 +145,8 @@ async def careless(c, session):
     await session.start_transaction()
     await c.insert_one({}, session=session)
     await session.commit_transaction()
+def command(db): return db.command("count", "c", query={"command": 1})
+def bulk(client, model): return client.bulk_write([model({"bulk": 1}, namespace="app.c")])
 `);
   write('test_coroutines.py', `import asyncio, coroutines, installed, os, pymongo
 async def main(client):
@@ -152,12 +154,14 @@ async def main(client):
     await client.app.c.find_one({"assertion": 1})
     await coroutines.returned(client.app.c)
     await coroutines.gathered(client.app.c)
+    await coroutines.command(client.app)
+    await coroutines.bulk(client, pymongo.DeleteMany)
     await coroutines.careless(client.app.c, client.start_session())
 asyncio.run(main(pymongo.AsyncMongoClient(os.environ["MONGODB_URI"])))
 `);
   const { findings } = await run(`PYTHONPATH=site-packages${path.isAbsolute(python) ? ':$SHARDLET_PYTHONPATH' : ''} ${python} test_coroutines.py`, ['--chaos=retries', '--members', '1']);
-  assert.deepEqual(findings, ['broadcast-read gathered coroutines.py:3', 'broadcast-read installed test_coroutines.py:3',
-    'broadcast-read returned coroutines.py:2', 'not-retried  coroutines.py:5']);
+  assert.deepEqual(findings, ['broadcast-read command coroutines.py:8', 'broadcast-read gathered coroutines.py:3', 'broadcast-read installed test_coroutines.py:3',
+    'broadcast-read returned coroutines.py:2', 'broadcast-write bulk coroutines.py:9', 'not-retried  coroutines.py:5']);
 });
 
 test('a run keeps the files of the user in its data directory', async () => {

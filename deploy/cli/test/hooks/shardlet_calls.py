@@ -18,6 +18,8 @@ MAX_POSITIONS = 6
 TRANSPARENT = {"pymongo", "motor", "gridfs", "flask_pymongo", "_pytest", "pluggy", "mock", "factory", "sentry_sdk"}
 MAPPERS = {"mongoengine", "flask_mongoengine", "beanie", "bunnet", "odmantic", "umongo", "pymodm"}
 CURSORS = {"pymongo.cursor": "Cursor", "pymongo.synchronous.cursor": "Cursor", "pymongo.asynchronous.cursor": "AsyncCursor"}
+ASYNC_CLASSES = {"pymongo.asynchronous.collection": "AsyncCollection", "pymongo.asynchronous.database": "AsyncDatabase",
+                 "pymongo.asynchronous.mongo_client": "AsyncMongoClient"}
 # These frames run code that was scheduled elsewhere, so their callers have not caused the command.
 SCHEDULERS = (os.path.join(RUNTIME, "asyncio", "events.py"),)
 
@@ -246,6 +248,12 @@ def remembering_caller(method):
     return marked_like(method, create)
 
 
+def remember_callers(owner):
+    for name, method in list(vars(owner).items()):
+        if inspect.iscoroutinefunction(method) and not name.startswith("_"):
+            setattr(owner, name, remembering_caller(method))
+
+
 def bound_to(call, function):
     def run(*args, **kwargs):
         token = scheduled_by.set(call)
@@ -265,10 +273,8 @@ def observe_pymongo(pymongo):
     remember_starts(sessions.ClientSession)
     if "pymongo.asynchronous.collection" in sys.modules:
         remember_starts(sys.modules["pymongo.asynchronous.client_session"].AsyncClientSession)
-        collection = sys.modules["pymongo.asynchronous.collection"].AsyncCollection
-        for name, method in list(vars(collection).items()):
-            if inspect.iscoroutinefunction(method) and not name.startswith("_"):
-                setattr(collection, name, remembering_caller(method))
+        for module, class_name in ASYNC_CLASSES.items():
+            remember_callers(getattr(sys.modules[module], class_name))
 
 
 def observe_motor_cursors(cursor_class):
