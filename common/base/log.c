@@ -18,6 +18,7 @@
 #include "common/base/log_connections.h"
 #include "common/base/log_levels.h"
 #include "common/base/log_recent.h"
+#include "common/base/secret_names.h"
 
 enum { RECENT_LINES = 1024, RECENT_LINE_BYTES = 12 * 1024 }; // kept in memory, cut there; all fit into one reply
 
@@ -136,16 +137,24 @@ static void add_document(struct buf *b, const bson_t *doc) {
   bson_free(json);
 }
 
+// An error's message can quote a document, for example the duplicate key that has ended an index build.
+static void add_text(struct buf *b, const char *text) {
+  __attribute__((cleanup(buf_cleanup))) struct buf masked = {0};
+  const char *secret = secret_value_in(text);
+  if (secret) buf_printf(&masked, "%.*s" SECRET_MASK, (int)(secret - text), text);
+  add_json_string(b, secret ? buf_str(&masked) : text);
+}
+
 static void add_error(struct buf *b, const struct error *e) {
   char name[24];
   buf_printf(b, "{\"code\":%d,\"codeName\":\"%s\",\"errmsg\":", e->code, error_code_name(e->code, name));
-  add_json_string(b, e->message);
+  add_text(b, e->message);
   buf_printf(b, "}");
 }
 
 static void add_string_or_null(struct buf *b, const char *s) {
   if (s)
-    add_json_string(b, s);
+    add_text(b, s);
   else
     buf_printf(b, "null");
 }

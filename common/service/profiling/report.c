@@ -143,10 +143,10 @@ bool report_batch(const bson_t *reply, int64_t *documents, int64_t *id) {
   return true;
 }
 
-static void append_error(int32_t code, const char *message, bson_t *out) {
+static void append_error(const struct request *r, int32_t code, const char *message, bson_t *out) {
   char name[24];
   BSON_APPEND_DOUBLE(out, "ok", 0);
-  BSON_APPEND_UTF8(out, "errMsg", message);
+  BSON_APPEND_UTF8(out, "errMsg", secrets_mask_error(r, code, message));
   BSON_APPEND_UTF8(out, "errName", error_code_name(code, name));
   BSON_APPEND_INT32(out, "errCode", code);
 }
@@ -170,7 +170,7 @@ static void append_outcome(const struct request *r, const bson_t *reply, bson_t 
     doc_append_num(out, "nreturned", documents);
   }
   if (doc_doc(reply, "writeErrors", &errors) && doc_doc(&errors, "0", &first))
-    append_error((int32_t)doc_i64(&first, "code", 0), doc_str(&first, "errmsg", ""), out);
+    append_error(r, (int32_t)doc_i64(&first, "code", 0), doc_str(&first, "errmsg", ""), out);
 }
 
 static void append_effort(const struct request *r, bson_t *out) {
@@ -195,7 +195,7 @@ void report_command(const struct request *r, int64_t micros, const bson_t *reply
   if (r->originating) client_show_command(out, "originatingCommand", r->originating);
   append_effort(r, out);
   if (err)
-    append_error(err->code, doc_str(reply, "errmsg", ""), out);
+    append_error(r, err->code, doc_str(reply, "errmsg", ""), out);
   else
     append_outcome(r, reply, out);
   doc_append_num(out, "responseLength", (int64_t)reply->len + MESSAGE_BYTES);
