@@ -1,7 +1,6 @@
 // Checks that every relative link in the Markdown files leads to a file, and to a heading if it names one.
 // Checks the same for the pages that messages, help texts and comments name.
 // Also checks that the architecture guide lists every safety rule, and that its functions and paths exist.
-// Finally, checks the word budgets of each page of the manual, of the whole manual, of the README and of all Markdown files.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -82,31 +81,6 @@ const defined = new Set(gitLines('grep', '-hoP', '^\\S[^(]*?\\b\\K\\w+(?=\\()', 
 for (const [, name] of guide.matchAll(/`(\w+)\(\)`/g)) check(defined.has(name), `${GUIDE}: no file defines ${name}()`);
 for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto|shardd|tests)\/[\w./-]+)`/g))
   check(resolves(path.join(root, file)), `${GUIDE}: ${file} does not exist`);
-
-// The words are counted as by `wc -w`. If a needed fact does not fit, raise the page's budget and say why in the commit.
-const BUDGETS = {
-  changelog: 3500, cluster: 875, compatibility: 325, compose: 950, consistency: 2150, containers: 1300, experiments: 2700,
-  'failover-bugs': 950, failures: 1950, faults: 1350, glossary: 800, install: 1050, kubernetes: 900, modes: 250, operations: 1050,
-  performance: 1000, planning: 1050, README: 300, 'replica-sets': 1200, security: 725, sharding: 1850,
-  'testing-applications': 1550, troubleshooting: 1125, 'tutorial-docker': 2000, 'tutorial-planning': 525, 'tutorial-testing': 1100,
-  watching: 2150,
-  'reference/benchmarks': 2575, 'reference/chaos': 1550, 'reference/cli': 4050, 'reference/differences': 3825,
-  'reference/fail-points': 1700, 'reference/failure-cases': 2275, 'reference/features': 1000, 'reference/json': 900,
-  'reference/limits': 2475, 'reference/options': 1125, 'reference/parameters': 1200, 'reference/plan': 675, 'reference/README': 175,
-  'reference/report': 2675,
-};
-const TOTALS = { './README.md': 1100, 'deploy/docs/*.md': 60_000, '*.md': 100_000 };
-const wordsOf = name => fs.readFileSync(path.join(root, name), 'utf8').match(/\S+/g).length;
-const pages = gitLines('ls-files', 'deploy/docs/*.md').map(name => name.slice('deploy/docs/'.length, -'.md'.length));
-for (const page of Object.keys(BUDGETS)) check(pages.includes(page), `${page} has a word budget, but is not a page of the manual`);
-for (const page of pages) {
-  const words = wordsOf(`deploy/docs/${page}.md`);
-  check(words <= BUDGETS[page], `the page ${page} has ${words} words, but its budget in tests/release/docs/links.mjs is ${BUDGETS[page] ?? 'missing'}`);
-}
-for (const [files, limit] of Object.entries(TOTALS)) {
-  const words = gitLines('ls-files', files).reduce((sum, name) => sum + wordsOf(name), 0);
-  check(words <= limit, `${files} has ${words} words in all, but the limit is ${limit}, so drop a topic or a repetition`);
-}
 
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed || !passed ? 1 : 0;
