@@ -15,7 +15,7 @@ enum {
   REPLY_FIXED = 20, // flags, cursorId, startingFrom, numberReturned
 };
 
-// What is left to read.
+// The part of a message that remains to be read.
 struct input {
   const uint8_t *at, *end;
 };

@@ -132,7 +132,7 @@ bool user_cache_get(struct operation *op, struct user_cache *c, const char *id, 
     if (!ask(op, c, id, err)) return false;
     e = map_gets(c->entries, id);
   } else if (is_due(e, fresh, loop_now_ms(op->loop))) {
-    // A ping during a long entry does not wait for that entry only to refresh its user.
+    // A probe, such as a ping during a long log entry, skips the refresh, because it would have to wait for that entry.
     if (!fiber_runs_during_a_step(op->loop) && !ask_again(op, c, e, id, err)) return false;
   }
   *user = e && e->arena ? &e->user : NULL;

@@ -75,7 +75,8 @@ void concern_limit_finish(struct request *r, bson_t *reply, const struct error *
     concern_error_append_code(reply, concern_of(r), timed_out ? err->code : state->unconfirmed);
 }
 
-// A retryable write fails at a step-down instead, so that its router repeats it.
+// Returns true if the error is reported as a writeConcernError. At a step-down, a retryable write fails instead, so
+// that its router repeats it.
 static bool is_concern_error(int32_t code, bool retryable) {
   return code == ERR_WriteConcernFailed || code == ERR_MaxTimeMSExpired ||
          (code == ERR_InterruptedDueToReplStateChange && !retryable);

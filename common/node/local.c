@@ -77,7 +77,7 @@ int64_t local_count(struct node *n, const char *ns, const bson_t *filter) {
 
 struct creating {
   struct arena *arena;
-  struct collection shape; // enough for locks and changes
+  struct collection shape; // only the fields that locks and changes need
   uint32_t file;
   int64_t next_rid;
   uint32_t next_index;
@@ -238,7 +238,7 @@ bool local_lock(struct operation *op, struct node *n, struct write *w, const cha
     map_each(n->own->reserved, relock_one, &l);
     if (l.all) return true;
     struct map *mine = n->own->reserved;
-    n->own->reserved = map_new(); // others may use it while this fiber waits
+    n->own->reserved = map_new(); // other writes may use `reserved` while this fiber waits
     n->own->reserved_for = 0;
     bool ok = write_wait(op, w, err);
     map_free(n->own->reserved, free_spot);

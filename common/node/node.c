@@ -185,7 +185,7 @@ static void await_conversion(struct operation *op, void *arg) {
 static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   struct node *n = ctx;
   local_role_changed(n);
-  node_topology_check(n); // wakes the waiting hellos before the next line interrupts the transactions
+  node_topology_check(n); // wakes the waiting hellos before transactions_tick() interrupts the transactions
   transactions_tick(n);
   if (n->own->testing) member_testing_role_changed(n);
   const struct repl_hooks *h = &n->own->repl_hooks;

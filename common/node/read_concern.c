@@ -25,7 +25,8 @@ bool node_await_times(struct request *r, struct error *err) {
 // client that accepts rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
 static bool confirm_committed_read(struct request *r, struct error *err) {
   struct repl *repl = request_node(r)->repl;
-  // On a healthy set, the secondaries then report their progress before they confirm the primary.
+  // Announce the commit point first. On a healthy set, the secondaries then report their progress before they confirm
+  // the primary.
   if (majority_point_needs_announcement(repl)) majority_point_announce(repl);
   return !repl_in_office(repl) || overlay_serves(r) || repl_confirm(r->op, repl, err);
 }

@@ -22,7 +22,7 @@ struct concern_state {
   uint64_t read_time;
   bool
       for_client; // the operation runs a client's command; a member maintains the flag only for commands that may write
-  bool majority_waits;    // a reply has said so, or has not denied it (MAJORITY_WAITS_FIELD)
+  bool majority_waits;    // a member's reply has set MAJORITY_WAITS_FIELD to true, or has omitted it
   bool wants_no_majority; // the client's command has w: 0 or w: 1, so its nested writes do not get the implicit default
   bool reads_for_write;   // the operation runs a pipeline that writes to its own source
   bool times_itself;      // the current wait observes the limit, so the operation need not be killed

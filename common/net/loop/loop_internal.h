@@ -14,7 +14,7 @@ struct fiber {
   struct loop *loop;
   void (*fn)(void *arg);
   void *arg;
-  bool parked, token;            // token: fiber_ready() came while it was not parked
+  bool parked, token;            // `token` records a fiber_ready() that came while the fiber was not parked
   bool long_work;                // it is ready because it has yielded
   bool probe;                    // see probe.h
   struct fiber *next;            // in one of the loop's lists
@@ -47,7 +47,7 @@ struct loop {
   struct fiber_list yielded; // run after the next poll of the network
   struct fiber_list idle;    // ended fibers, kept with their stacks for the next ones
   int64_t writers_due_us;
-  uint64_t steps; // grows before a fiber is resumed, except after a breath and for probes during one
+  uint64_t steps; // incremented before a fiber is resumed, except after fiber_breathe() and for the probes during it
   size_t n_fibers, n_idle;
   size_t least_idle; // the fewest idle fibers since the last trim, which is the number that were not needed
   bool stopping;

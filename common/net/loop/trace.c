@@ -191,7 +191,9 @@ void trace_snapshot(const struct trace *t, int64_t now_us, struct trace_steps *o
   for (const struct wait_scope *s = t->open; s; s = s->next) add_scope(out, s, now_us, NULL);
 }
 
-// A process that stood still cannot judge the others, and a silent member's last report says nothing about its silence.
+// Ranks the steps as causes of a delay. A pause of this process ranks first, because a paused process cannot judge the
+// others. A silence ranks above the steps that a member has reported, because its last report does not explain that
+// silence.
 static int precedence(const struct trace_step *s) {
   enum { LEVEL = UINT8_MAX + 1 };
   return s->kind == WAITS_stoodStill ? 3 * LEVEL - s->depth : s->kind == WAITS_silence ? LEVEL + s->depth : s->depth;

@@ -85,7 +85,7 @@ struct trace {
   bool repeated;           // see trace_note_repeat()
   bool in_doubt;           // see trace_doubt_commit()
   struct {
-    int64_t round_trips; // of a router's batches of writes
+    int64_t round_trips; // the round trips of a router's batches of writes
     int64_t splits;      // how often their order made the router wait for one shard before it called the next
   } bulk;
   struct trace_clock { // measures the time during which at least one scope of some kinds was open

@@ -1,4 +1,4 @@
-// What wait.c, trace.c and trace_notices.c share.
+// The declarations that wait.c, trace.c and trace_notices.c share.
 #ifndef SHARDLET_NET_TRACE_INTERNAL_H
 #define SHARDLET_NET_TRACE_INTERNAL_H
 

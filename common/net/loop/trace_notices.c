@@ -104,7 +104,8 @@ static int64_t attach(struct trace *t, struct operation *op, struct arena *a) {
   l->traces.used = true;
   if (!l->traces.tick_us) {
     l->traces.tick_us = now_us;
-    l->traces.ask_until_us = now_us + TRACE_SLOW_US; // Without the ticker, a pause has left no mark.
+    // The ticker was not running, so an earlier pause of the process would have gone unnoticed.
+    l->traces.ask_until_us = now_us + TRACE_SLOW_US;
     (void)operation_start(l, "requestTicker", run_ticker, NULL);
   }
   return now_us;

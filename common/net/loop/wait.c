@@ -180,7 +180,7 @@ static void pool_done(uv_work_t *work, int status) {
 void op_run_in_pool(struct operation *op, void (*job)(void *arg), void *arg) {
   struct pool_job j = {.job = job, .arg = arg, .fiber = op->fiber};
   j.work.data = &j;
-  (void)uv_queue_work(&op->loop->uv, &j.work, pool_run, pool_done); // fails only without a job
+  (void)uv_queue_work(&op->loop->uv, &j.work, pool_run, pool_done); // fails only if the callback is NULL
   while (!j.done) fiber_park(op->loop);
   operation_has_thread(op);
 }

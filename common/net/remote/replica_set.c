@@ -132,7 +132,8 @@ static bool hold(struct operation *op, struct member *m) {
   bool ok = remote_call(op, s->remotes, m->host, &cmd, &reply, &err);
   if (op->killed) return false;
   if (ok) {
-    // The wrong process may have held the hello while the member returned, so only a new hello can reject the member.
+    // A process of another cluster may have answered this awaitable hello while the real member has returned to the
+    // address, so only a new hello can reject the member.
     if (m->match == CLUSTER_ACCEPTED &&
         cluster_id_match(cluster_id_own(), cluster_id_read(reply)) != CLUSTER_ACCEPTED) {
       member_look(m);

@@ -1,4 +1,5 @@
-// What the monitor and the selection of a replica set share. Internal to common/net/replica_set*.c.
+// The declarations that a replica set's monitor and its member selection share. Internal to
+// common/net/remote/replica_set*.c.
 #ifndef SHARDLET_NET_REPLICA_SET_INTERNAL_H
 #define SHARDLET_NET_REPLICA_SET_INTERNAL_H
 

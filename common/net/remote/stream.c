@@ -20,7 +20,7 @@ struct stream {
   void (*on_close)(void *ctx);
   void *ctx;
   struct operation *op;    // the operation that opens the stream; NULL afterwards
-  struct channel *channel; // while it is open
+  struct channel *channel; // set only while the stream is open
   struct buf unsent;       // what is to be sent when it opens
   bool ending;
 };

@@ -27,7 +27,7 @@ struct tls_client_settings {
 
 const struct tls_client_settings *tls_client_settings(const struct tls *t);
 
-// Whether a connection's first bytes (len > 0) begin a handshake.
+// Returns true if a connection's first bytes (len > 0) begin a TLS handshake.
 bool tls_begins(const uint8_t *data, size_t len);
 
 // Returns the absolute path of the file that an option names. Returns NULL without that option or that file.

@@ -578,7 +578,8 @@ static void start_request(struct connection *c) {
   c->server->traffic.requests++;
   c->expects_reply = false; // answer() handles a disconnect that precedes the parsing
   c->op = operation_start(c->server->loop, c->name, run_request, c);
-  if (c->request.len <= PROBE_BYTES) fiber_make_probe(c->op->fiber); // until answer() has parsed it
+  // it counts as a probe until answer() has parsed it.
+  if (c->request.len <= PROBE_BYTES) fiber_make_probe(c->op->fiber);
   if (c->server->closing) operation_kill(c->op, c->server->closing_code);
 }
 
@@ -631,7 +632,7 @@ static size_t feed(struct connection *c, const uint8_t *data, size_t len) {
   size_t used;
   if (!frame_feed(&c->frame, data, len, &used, &err)) {
     if (!answer_http(c)) refuse_frame(c, &err);
-    return len; // what follows cannot be understood
+    return len; // discard the rest, because the start of the next message is unknown
   }
   frame_grew(c);
   return used;

@@ -19,8 +19,9 @@ struct server {
   void (*on_balanced_close)(void *ctx, uint64_t connection); // balanced.h
   struct connection *connections;
   size_t n_connections, n_from_applications, n_created;
-  size_t n_abandoned;                // the connections with `abandoned`
-  size_t n_departed, departed_bytes; // of the requests that continue without their clients (disconnects.h)
+  size_t n_abandoned; // the connections with `abandoned`
+  // The number and size of the requests that continue without their clients (disconnects.h).
+  size_t n_departed, departed_bytes;
   bool (*outlives_client)(void *ctx, const bson_t *command); // NULL if no command does
   void *survivors_ctx;
   bool closing;
@@ -28,7 +29,8 @@ struct server {
   struct event changed; // signalled when a connection has ended
   struct server_traffic traffic;
   struct buffers buffers;
-  void (*on_http)(void *ctx, int socket); // NULL: only messages are understood here
+  // receives the HTTP connections; NULL if the port serves only the wire protocol.
+  void (*on_http)(void *ctx, int socket);
   void *http_ctx;
   struct buf out;              // where replies are put together
   uint8_t scratch[READ_BYTES]; // the read buffer, which is used only from one on_alloc() to the following on_read()

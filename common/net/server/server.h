@@ -46,7 +46,7 @@ bool server_has_connection(const struct server *s, uint64_t id);
 uint64_t connection_id(const struct connection *c);
 const char *connection_remote(const struct connection *c); // "127.0.0.1:53122"
 bool connection_alive(const struct connection *c);
-void connection_set_compressor(struct connection *c, enum compressor comp); // after the handshake's reply
+void connection_set_compressor(struct connection *c, enum compressor comp); // Call it after the handshake's reply.
 // The client metadata from the first hello (profiling/client.h). The setter copies it, and it is NULL until then.
 void connection_set_client(struct connection *c, const bson_t *client);
 const bson_t *connection_client(const struct connection *c);

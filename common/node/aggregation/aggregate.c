@@ -304,7 +304,7 @@ bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {
   struct collection *there = g->own_source ? NULL : g->reading.collection;
   uint8_t uuid[16];
   if (there) memcpy(uuid, there->uuid, sizeof uuid);
-  // A router may have to continue the pipeline.
+  // A router may have to run the rest of the pipeline, so it needs the collection's default collation.
   if (there && r->has_shard_version && there->collation_spec)
     BSON_APPEND_DOCUMENT(reply, "$defaultCollation", there->collation_spec);
   if (!cursor_reply(r, c, batch_size, false, reply, err)) return false;

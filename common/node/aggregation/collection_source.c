@@ -51,7 +51,7 @@ static bool next_document(void *ctx, const bson_t **doc, struct error *err) {
   if (!s->waiting) {
     if (!reading_next(*s->op, s->reading, doc, err)) return false;
     if (!*doc) {
-      if (s->batch) buf_free(s->batch); // a cursor can stay open for long
+      if (s->batch) buf_free(s->batch); // free the buffer now, because the cursor can stay open for a long time
       return true;
     }
     if (!s->batch) {

@@ -14,9 +14,8 @@ struct ddl {
   struct operation *op;
   struct node *node;
   struct access *access; // NULL: no version check
-  const bson_t
-      // The command whose clientOperationKey is recorded with the change (ddl_retries.h). NULL if it is never retried.
-      *command;
+  // The command whose clientOperationKey is recorded with the change (ddl_retries.h). NULL if it is never retried.
+  const bson_t *command;
   bool ends_request; // the reply follows the change, so ddl_commit() acts like node_commit_last()
   bool quiet;        // the change is part of an operation on several shards, whose coordinator reports the change event
   bool

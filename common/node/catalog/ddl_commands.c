@@ -150,7 +150,7 @@ static bool is_internal_database(const char *db) {
 }
 
 bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
-  // MongoDB's procedures drop it to make a server forget its replica set.
+  // MongoDB's procedures drop `local` to make a server forget its replica set, so the error explains the alternatives.
   if (!strcmp(r->db, "local") && request_node(r)->own->standalone) {
     return error_set(err, ERR_CommandNotSupported,
                      "Dropping the 'local' database is not supported. To form a new replica set from this data, start "

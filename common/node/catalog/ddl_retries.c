@@ -9,7 +9,8 @@
 enum {
   KEPT_MS = 10 * 60 * 1000, // much longer than a router keeps retrying
   ONE_IN = 16,              // one in this many commands looks for expired rows
-  GRACE_MS = 3 * 60 * 1000, // on the monotonic clock; it also outlasts the retries of a router
+  // The delay on the monotonic clock between marking and deleting rows; it also outlasts a router's retries.
+  GRACE_MS = 3 * 60 * 1000,
   AT_ONCE = 1000,
 };
 

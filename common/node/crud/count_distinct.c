@@ -12,7 +12,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
 
-// count's limit may be negative: its absolute value counts.
+// Parses a count command. A negative limit is replaced by its absolute value.
 static bool parse_count(struct operation *op, struct arena *a, const bson_t *body, struct query *q, struct error *err) {
   bson_t *plain = arena_bson(a);
   for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);) {

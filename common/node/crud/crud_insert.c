@@ -27,7 +27,7 @@ struct insert_statement {
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                           struct error *err) {
-  enum { COPIES = 2 }; // for the _id, and for the timestamps or the meta field
+  enum { COPIES = 2 }; // the document is copied once for the _id, and once for the timestamps or the meta field
   struct insert_statement *s = statement;
   if (!memory_admits(s->doc->len, COPIES, err)) return false;
   if (!s->is_measurement) return document_for_insert(a, document_with_times(s->r, a, s->doc), &out->after, err);

@@ -8,7 +8,7 @@
 #include "common/node/plans/executor.h"
 
 enum {
-  OLD_VERSION_COPIES = 2, // for the evaluation, or for a deletion and the history
+  OLD_VERSION_COPIES = 2, // copies of the old version: for the evaluation, or for a deletion and the history
   WRITTEN_COPIES = 5,     // the entry, the Raft log, its compression, SQLite's record and its pages
 };
 

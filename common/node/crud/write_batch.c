@@ -43,7 +43,8 @@ enum {
 static bool enter(struct batch *b, struct error *err) {
   enum { INCOMPLETE_TRANSACTION_HISTORY = 217 };
   if (!node_enter(b->r, b->op->arena, b->ns, true, &b->access, err)) return false;
-  // A marker can arrive while the command waits for a critical section.
+  // Look for the session's marker of incomplete history only now, because one can arrive while the command waits for a
+  // critical section.
   return !b->retryable || !store_session_has_marker(b->n->store, b->client->lsid, b->client->txn_number, b->ns) ||
          error_set(err, INCOMPLETE_TRANSACTION_HISTORY,
                    "Statements of this write may have been executed before %s was dropped, renamed, sharded or moved, "
@@ -158,7 +159,8 @@ static bool is_reserved(const struct batch *b, const struct collection *c, int64
 
 void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
   struct reservation *r = &b->reserved;
-  if (b->transaction || is_reserved(b, c, rid)) return; // a transaction's view does not change
+  // A transaction needs no reservation, because its view does not change.
+  if (b->transaction || is_reserved(b, c, rid)) return;
   end_reservation(b);
   if (!r->lock) r->lock = begin_write(b);
   r->state = RESERVATION_WANTED;
@@ -413,7 +415,8 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   return write_commit(b->op, w, err) ? STEP_DONE : STEP_FAILED;
 }
 
-// MongoDB does not see such a collection, so an insert creates it a second time and conflicts.
+// Returns true if the collection was created after the transaction's snapshot. MongoDB does not see such a collection,
+// so an insert creates it a second time and conflicts.
 static bool is_newer_than_snapshot(const struct batch *b, const struct collection *c) {
   return b->transaction && !b->in_draft && transaction_reads_snapshot(b->transaction) &&
          view_predates(b->access->view, c) && !doc_has(b->r->body, CREATED_BY_RULE_FIELD);

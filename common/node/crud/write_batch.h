@@ -46,7 +46,7 @@ enum step {
 // Results that were computed in advance for the current document. They live in the batch's `ahead_arena`.
 struct document_work {
   struct ahead *ahead;    // preparation.c
-  struct taking *takings; // the index keys of the new version (unique.c)
+  struct taking *takings; // whether the indexes accept the new version (unique.c)
   int in_vain;            // how often a concurrent write has invalidated the results
 };
 

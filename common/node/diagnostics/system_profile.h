@@ -8,7 +8,7 @@
 
 bool system_profile_is(const char *ns);                                      // NULL is allowed
 const struct profiled *system_profile(const struct node *n, const char *ns); // NULL: there is none
-// The commands create and drop on it.
+// These functions run the create and drop commands on system.profile.
 bool system_profile_create(struct request *r, struct error *err);
 bool system_profile_drop(struct request *r, bson_t *reply, struct error *err);
 

@@ -85,7 +85,7 @@ static bool same_filter(struct arena *a, const bson_t *x, const bson_t *y, enum 
 
 // Compares the options that set indexes of one key apart.
 static bool same_options(struct arena *a, const bson_t *x, const bson_t *y, enum likeness likeness) {
-  // A collection has one index of texts, whatever its options.
+  // A collection can have only one text index, so its own options do not distinguish two of them.
   bool own = is_text(x) || same_own_options(x, y, false);
   if (likeness == EQUIVALENT && type_of(x) == &wildcard_type) own = wildcard_same_paths(a, x, y);
   return own && same_collation(x, y) && same_flag(x, y, "unique") && same_flag(x, y, "sparse") &&

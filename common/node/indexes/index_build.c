@@ -27,7 +27,7 @@
 #include "proto/reply.h"
 
 enum {
-  RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
+  RETRY_MS = 1000,     // the pause between attempts after an error that the documents did not cause
   SLICES_AT_ONCE = 10, // These slices share one sync of the log, but a write may have to wait for all of them.
 };
 

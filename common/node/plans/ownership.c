@@ -15,7 +15,8 @@ enum {
 bool access_owns(const struct access *x, struct arena *scratch, const bson_t *doc) {
   if (!x || !x->filtered || !x->owner_map) return true;
   struct shard_point at;
-  // No document with an array in its shard key is ever stored; if there were one, hiding it would be worse.
+  // No document with an array in its shard key is ever stored. If one existed, returning it would do less harm than
+  // hiding it.
   if (!path_shard_point(scratch, doc, chunk_map_key(x->owner_map)->pattern, &at, NULL)) return true;
   return chunk_map_owned_by(x->owner_map, at, x->shard);
 }

@@ -14,7 +14,7 @@ enum ownership_filter {
   // no filtering: the request has no version, its read concern is `available`, or the collection is not sharded.
   OWNERSHIP_NONE,
   OWNERSHIP_KEY_FIXED, // the filter fixes the whole shard key: explain shows no stage, the document is checked silently
-  OWNERSHIP_ON_KEY,    // by the index key, before the document is read
+  OWNERSHIP_ON_KEY,    // orphans are omitted by their index key, before the document is read
   OWNERSHIP_ON_DOC,
 };
 

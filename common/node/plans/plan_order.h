@@ -5,7 +5,7 @@
 
 #include "common/node/plans/plan.h"
 
-// Whether the index gives the sort, if its first `split` fields are fixed to one value each.
+// Returns true if the index gives the sort when its first `split` fields are fixed to one value each.
 bool plan_gives_sort(const struct plan *p, size_t split, const bson_t *sort, bool *backward);
 // Gives the plan a branch for each combination of the points of its first `split` fields.
 void plan_split(struct arena *a, struct plan *p, size_t split);

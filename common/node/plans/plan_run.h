@@ -16,7 +16,7 @@ struct exec_row {
 
 struct exec_counters {
   int64_t keys, docs;   // examined
-  int64_t filtered;     // left out because this shard does not own them
+  int64_t filtered;     // the rows that were omitted because this shard does not own them
   int64_t scanned_rows; // the rows from the scans, except those that the filter has rejected by their key
   int64_t doubles;      // the scanned rows that another branch had already returned
   int64_t matched;      // rows that passed filter and ownership
@@ -29,7 +29,7 @@ struct exec_counters {
   bool ended;                        // all rows were read
 };
 
-// What the plans of one query share.
+// The state that the plans of one query share.
 struct run_context {
   struct arena *arena, *scratch; // `scratch` holds the data for one row
   struct collection *collection; // the executor holds a reference to it

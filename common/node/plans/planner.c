@@ -195,7 +195,7 @@ static bool has_strings(const bson_t *end) {
   return false;
 }
 
-// The query's min and max take the place of what the filter says of the index: the filter is applied to every document.
+// Replaces the plan's ranges with the query's min and max. The filter must then be tested on every document.
 static bool plan_ends(struct arena *a, const struct query *q, const struct index_form *f, struct plan *p,
                       struct error *err) {
   bool other = !collation_same(q->options.collation, f->collation) && (has_strings(q->min) || has_strings(q->max));

@@ -1,4 +1,4 @@
-// Parses what commands ask to read.
+// Parses the queries of commands. See query.h.
 #include "common/node/plans/query.h"
 
 #include <string.h>

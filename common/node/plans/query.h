@@ -44,7 +44,7 @@ const bson_t *query_inherit_from(struct arena *a, const struct collection *c, co
 // (a cursor's query is parsed from a copy of its command). May yield.
 bool query_parse(struct operation *op, struct arena *a, const bson_t *command, const char *filter_field,
                  struct query *out, struct error *err);
-// A query for a filter alone.
+// Builds a query that has only a filter.
 bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, struct error *err);
 // Parses the {q, hint, collation} of an update or delete statement, with the `let` of its command. It may yield only if
 // the statement has more than QUERY_LARGE bytes.

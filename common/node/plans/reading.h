@@ -21,7 +21,7 @@ struct reading {
 
 // Waits for the read concern, checks the versions, chooses a plan and opens it. Lives in `a`.
 bool reading_open(struct request *r, struct arena *a, const char *ns, struct reading *out, struct error *err);
-// The next document, NULL at the end. May yield.
+// Sets *doc to the next document, or to NULL at the end. May yield.
 bool reading_next(struct operation *op, struct reading *x, const bson_t **doc, struct error *err);
 void reading_save(struct reading *x);
 bool reading_at_end(const struct reading *x); // Returns true if it is known that no document follows.

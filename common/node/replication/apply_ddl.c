@@ -19,7 +19,7 @@ struct replay {
   struct error *err;
 };
 
-// A missing collection or index was dropped by a later entry.
+// Runs the command. A missing collection or index is not an error, because a later entry has dropped it.
 static bool apply(const struct replay *x, const bson_t *command) {
   bson_t *reply;
   return x->run(x->r, x->o->db, command, &reply, x->err) || x->err->code == ERR_NamespaceNotFound ||
@@ -49,7 +49,8 @@ static bool is_authorized(const struct replay *x, const bson_t *command) {
   return !probe.guard || probe.guard->admit(&probe, &ignored);
 }
 
-// A member cannot know whether a collection on another shard has the UUID. May yield.
+// Fails in a sharded cluster, because a member cannot know whether a collection on another shard has the UUID. May
+// yield.
 static bool check_plain_set(const struct replay *x) {
   bson_t *count = arena_bson(x->r->op->arena), *reply;
   BCON_APPEND(count, "count", "system.version", "query", "{", "_id", "shardIdentity", "}");
@@ -119,7 +120,8 @@ static bool has_text_key(const bson_t *spec) {
   return doc_doc(spec, "key", &key) && doc_has(&key, "_fts");
 }
 
-// A collection can have only one text index.
+// Returns true if the entry creates a text index and the collection already has one, which is the most that it can
+// have.
 static bool meets_text_index(const struct replay *x) {
   const struct collection *c = store_collection(x->node->store, x->ns);
   bson_t list, spec;

@@ -41,7 +41,7 @@ struct cursor {
   uint64_t at_cluster_time; // the time of a snapshot read outside a transaction; 0 = none
   uint64_t read_time;       // the time of its view if it reads at the majority commit point; otherwise 0
   bool no_timeout, killed;
-  bool sees_pending; // these two are from the concern_state of the commands that have read the cursor
+  bool sees_pending; // this field and the next come from the concern_state of the commands that have read the cursor
   uint64_t pending_term;
   bool adopted; // a pipeline of this daemon reads it and ends it, so it does not expire
   // A router renews the lease of its cursor (mongos/cursors/leases.h).
