@@ -33,7 +33,7 @@ bool shard_key_of_filter(const struct shard_key *k, struct arena *a, const struc
 bool shard_key_filter_has_strings(const struct shard_key *k, const struct match *m);
 // Returns whether the value is a string or can contain one.
 bool value_may_collate(const bson_value_t *v);
-// Whether `bound` has exactly the pattern's fields in order, with values a bound can have.
+// Returns true if `bound` has exactly the pattern's fields in order, and all of its values are valid in a bound.
 bool shard_key_is_bound(const struct shard_key *k, const bson_t *bound);
 // Completes a prefix of the key with MinKey, or with MaxKey if `with_max` is set.
 const bson_t *shard_key_extend(const struct shard_key *k, struct arena *a, const bson_t *prefix, bool with_max);

@@ -4,7 +4,7 @@
 // network like any client, even to its own node. The two threads share no state, and post messages to each other's loop
 // instead. The balancer runs only while this member is primary, and each round belongs to the term in which it began.
 //
-// The functions accept a NULL balancer, because it is freed first when the process stops.
+// The functions accept a NULL balancer, which is what callers have while the process is stopping.
 #ifndef SHARDLET_CONFIGSVR_BALANCER_H
 #define SHARDLET_CONFIGSVR_BALANCER_H
 

@@ -127,7 +127,7 @@ bool config_commit_chunks_merge(struct request *r, bson_t *reply, struct error *
 
 // --- all mergeable chunks of a shard ---
 
-// Whether a zone begins or ends at this key: chunks on both sides stay apart.
+// Returns true if a zone begins or ends at this key. The chunks on its two sides must not be merged.
 static bool is_zone_bound(const struct tag_type *tags, size_t n, const bson_t *key) {
   for (size_t i = 0; i < n; i++) {
     if (chunk_bound_compare(tags[i].min, key) == 0 || chunk_bound_compare(tags[i].max, key) == 0) return true;

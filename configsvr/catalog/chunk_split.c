@@ -68,7 +68,7 @@ static bool check_points(struct commit *c, const struct split *s, const struct c
   return true;
 }
 
-// Whether the chunks between min and max are exactly the pieces asked for.
+// Returns true if the chunks between min and max are exactly the requested pieces.
 static bool is_done(struct commit *c, const struct split *s, const struct collection_type *coll) {
   struct chunk_type *have;
   size_t n = chunks_in_range(c->cs, c->arena, coll->uuid, s->min, s->max, s->n + 2, &have);

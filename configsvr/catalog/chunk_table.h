@@ -1,5 +1,5 @@
 // Looks up config.chunks on the config server. The lookups use its indexes, so a million chunks cost no more than a
-// few. They read the applied state, do not yield, and copy their results into the arena.
+// few. They read the applied state, and copy their results into the arena. Only chunks_count() may yield.
 #ifndef SHARDLET_CONFIGSVR_CHUNK_TABLE_H
 #define SHARDLET_CONFIGSVR_CHUNK_TABLE_H
 

@@ -23,7 +23,7 @@ bool settings_validate(const bson_t *doc, struct error *err);
 // Reads the settings from the documents of config.settings, with defaults for the absent ones. Fails with BadValue for
 // a value that the validator should have rejected, and the balancer then does not run.
 bool settings_read(const bson_t *const *docs, size_t n, struct balancer_settings *out, struct error *err);
-// Whether balancing is allowed at this minute of the day (local time).
+// Returns true if balancing is allowed at this minute of the day, in local time.
 bool settings_in_window(const struct balancer_settings *s, int minute);
 
 #endif

@@ -5,7 +5,7 @@
 #include "common/sharding/catalog_types.h"
 #include "configsvr/config_server.h"
 
-// Whether no shard but this one is in the zone.
+// Returns true if no shard other than this one is in the zone.
 bool zone_is_only_on(const struct shard_type *shards, size_t n, const char *shard, const char *zone);
 // Returns a namespace that has a range in the zone, allocated from `a`, or NULL if there is none. Does not yield.
 const char *zone_first_namespace(struct config_server *cs, struct arena *a, const char *zone);

@@ -1,4 +1,4 @@
-// Whether a replica set may become a shard.
+// See shard_check.h.
 #include "configsvr/shards/shard_check.h"
 
 #include <stdlib.h>

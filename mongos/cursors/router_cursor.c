@@ -1,4 +1,4 @@
-// One cursor of the router: its id, the shards' streams, their merge, and the making of batches.
+// Implements one router cursor. It merges the shards' streams and builds the batches of its replies.
 #include "common/base/memory_shares.h"
 #include "mongos/cursors/router_cursor_internal.h"
 

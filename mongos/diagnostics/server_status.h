@@ -1,4 +1,4 @@
-// serverStatus: the handler.
+// The handler of serverStatus.
 #ifndef SHARDLET_MONGOS_SERVER_STATUS_H
 #define SHARDLET_MONGOS_SERVER_STATUS_H
 

@@ -98,7 +98,8 @@ bson_t *aggregate_for_shards(struct arena *a, const bson_t *body, const struct a
   bson_t *to = arena_bson(a), cursor;
   forward_fields(to, body, replaced);
   bson_append_array(to, "pipeline", -1, plan->split.shards);
-  // With work left for the router the client's batch size says nothing about how much is to be fetched.
+  // If the router runs further stages, the client's batch size says nothing about how many documents the shards must
+  // return, so it is not forwarded.
   if (bson_empty(plan->split.merger) && doc_doc(body, "cursor", &cursor)) {
     bson_append_document(to, "cursor", -1, &cursor);
   } else {

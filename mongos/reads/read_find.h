@@ -1,4 +1,4 @@
-// How a find is rewritten for several shards; explain uses it as well.
+// Rewrites a find for several shards. explain uses these functions too.
 #ifndef SHARDLET_MONGOS_READ_FIND_H
 #define SHARDLET_MONGOS_READ_FIND_H
 

@@ -44,7 +44,8 @@ static void ping(struct operation *op, size_t i, void *ctx) {
     x->time = x->applied[i];
 }
 
-// Only a log entry keeps the next primary of a shard from writing below the start of the stream.
+// Makes the shard log an entry at or after the stream's start time. Only a log entry keeps its next primary from
+// writing at an earlier time.
 static void reach(struct operation *op, size_t i, void *ctx) {
   struct asking *x = ctx;
   if (x->applied[i] >= x->time) return;

@@ -109,7 +109,7 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
   bson_append_document(body, "filter", -1, f->filter);
   if (sort != NULL) bson_append_document(body, "sort", -1, sort);
   bool with_sort_key = needs_sort_key(f->op, body);
-  // With a sort by fields whole documents come back, and the router computes their sort keys.
+  // If the find sorts by fields, the shards return whole documents, and the router computes their sort keys.
   if (sort == NULL || with_sort_key) append_key_projection(body, placement_key(p), with_sort_key);
   bson_append_int32(body, "limit", -1, 1);
   bson_append_bool(body, "singleBatch", -1, true);

@@ -81,7 +81,7 @@ bool two_phase_upsert(struct arena *a, const struct placement *p, const struct f
                       const bson_value_t *update, const bson_t *array_filters, struct upsert_document *out,
                       struct error *err);
 
-// Whether a shard's reply is from its record of an earlier execution of the same statement.
+// Returns true if the shard has replied from its record of an earlier execution of the same statement.
 bool reply_is_retried(const bson_t *reply);
 
 // Runs a statement of an update or delete command in two phases, and adds its result to *out. Returns false on failure,

@@ -53,7 +53,7 @@ static bool has_room(const struct batch *b, const struct batch_child *c, size_t 
   return c->n < BATCH_CHILD_MAX_OPS && c->bytes + cost(b, op) <= memory_for_batch(BATCH_CHILD_MAX_BYTES);
 }
 
-// Whether each of the statement's shards can take it in this round.
+// Returns true if each of the statement's shards can take it in this round.
 static bool fits(const struct batch *b, struct batch_round *round, const struct batch_targeting *t, size_t op) {
   for (size_t i = 0; i < t->n; i++) {
     const struct batch_child *c = child_for(round, &t->targets[i]);

@@ -20,7 +20,7 @@ struct lock_request {
   struct ddl_scope scope;
   bool granted;
   struct event removed;
-  struct error failure;     // of the holder's last attempt, without extra fields; code 0 = none
+  struct error failure;     // the error of the holder's last attempt, without extra fields; code 0 = none
   int64_t failing_since_ms; // loop time
   struct error shared;      // ends the wait (ddl_fail_waiters()); code 0 = none
   struct lock_request *newer;

@@ -358,7 +358,7 @@ static bool load_from_config(struct operation *op, struct metadata *m, struct ns
 static void install(struct metadata *m, struct ns_metadata *n, struct routing *r) {
   if (n->routing && n->routing->tracked && r->tracked) {
     struct chunk_version v = chunk_map_version(r->chunks), old = chunk_map_version(n->routing->chunks);
-    // invariant: metadata only moves forward
+    // Invariant: an older version never replaces a newer one.
     if (chunk_version_same_generation(&old, &v) && chunk_version_compare(&v, &old) <= 0) {
       routing_unref(r);
       return;

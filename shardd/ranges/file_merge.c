@@ -62,7 +62,7 @@ static bool wait_quiet(struct operation *op, const struct file_merge *m, struct 
 }
 
 // Returns the collection. The caller must hold its namespace lock. Fails with NULL if the collection or one of the
-// merge's files has been dropped or replaced.
+// merge's files is gone, or if the collection has been renamed.
 static struct collection *collection_of(const struct file_merge *m, struct error *err) {
   struct collection *c = store_collection_by_uuid(m->sh->node.store, m->collection);
   const char *why = !c || strcmp(c->ns, m->ns) != 0 ? "the collection was dropped or renamed" : NULL;
