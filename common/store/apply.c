@@ -1,8 +1,8 @@
 // Applying entries of the log.
 //
-// Each database an entry concerns decides by its own applied index whether it has the entry already (store_touch), is
-// written in its open transaction, and stands at the entry when the entry is complete. It is committed in between only
-// if its descriptors are needed for another file (touched.c).
+// Each database that an entry affects decides from its own applied index whether it already has the entry
+// (store_touch()). If not, it is written in its open transaction, and its applied index advances when the entry is
+// complete. It is committed in the middle of the entry only if its descriptors are needed for another file (touched.c).
 
 #include "common/base/breath.h"
 #include "common/base/clock.h"
@@ -26,7 +26,8 @@ static struct key id_key(struct arena *a, const bson_value_t *id) {
   return key_copy(a, &encoded);
 }
 
-// A reader that holds the collection has to learn of the first array in an index.
+// Returns true if an index has become multikey since the last generation. Readers need a new generation to learn of
+// that.
 static bool any_multikey(const struct table *t) {
   for (size_t i = 0; i < t->n_indexes; i++) {
     if (t->indexes[i]->multikey && !t->indexes[i]->multikey_shown) return true;
@@ -41,7 +42,8 @@ static void show_changes(struct store_file *f) {
   core_mark_stale(f->core);
 }
 
-// Only what readers can see: not of a file that is being made, nor what a merge copies to its place.
+// Returns true if the change must enter the history. That applies only to changes that readers can see, and thus not to
+// staged files or to the copies of a merge.
 static bool has_history(const struct store_file *f, const struct change *c) {
   return f->store->history.on && f->state == FILE_ACTIVE && f->core && core_has_history(f->core) &&
          change_kind_is_write(c->kind);
@@ -74,7 +76,7 @@ static void apply_put(struct store *s, const struct change *c) {
     relocation_stored(f, c->rid);
     show_changes(f);
   }
-  // A document that was there has its row: the ids file has had the entry that put it, too.
+  // An existing document already has its row, because the ids file has also applied the entry that inserted it.
   if (!f->table.own_id && !was_there && ids_touch(f->core))
     ids_put(f->core->ids, id_key(s->arena, &c->id), c->file, c->rid);
 }
@@ -133,7 +135,8 @@ static void forget_orphan_and_id(void *ctx, int64_t rid, const bson_t *doc) {
 static void apply_range(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
-  // The rows of the ids file go along, unless it stands elsewhere (after a crash): then they are stale, and harmless.
+  // Delete the rows of the ids file too, unless that file already has this entry after a crash. Its rows then remain as
+  // stale rows, which are harmless.
   bool with_ids = !f->table.own_id && ids_touch(f->core);
   struct slice_result r;
   table_delete_range(&f->table, s->arena, c->min, c->max, c->count, with_ids ? forget_orphan_and_id : forget_orphan, f,
@@ -152,7 +155,7 @@ bool store_last_slice(const struct store *s, const uint8_t uuid[16], struct slic
 
 // --- whether an entry can be applied ---
 
-// Opens what is closed; a file that is not there yet will be made.
+// Opens the files that the change needs. A file that does not exist yet is skipped, because applying will create it.
 static bool try_open(void *store, const struct change *c) {
   struct store *s = store;
   struct store_file *f = c->file ? file_find(s, c->file) : NULL;
@@ -214,7 +217,7 @@ static void apply_change(struct store *s, const struct change *c) {
 
 struct application {
   struct store *store;
-  const uint8_t *end; // of the entry's list
+  const uint8_t *end; // the end of the entry's list of changes
   struct entry_times times;
 };
 

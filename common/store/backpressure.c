@@ -15,7 +15,7 @@ static bool lags(const struct db *d) {
          (d->checkpoint == CHECKPOINT_RUNNING && d->wal_bytes > db_wal_limit(d));
 }
 
-// Every write asks this, so it skips the closed files, whose number has no limit and whose WALs cannot grow.
+// Every write calls this function, so it skips the closed files. Their number has no limit, and their WALs cannot grow.
 static bool checkpoint_lags(const struct store *s) {
   for (const struct db *d = s->newest; d; d = d->older)
     if (lags(d)) return true;

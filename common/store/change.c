@@ -125,8 +125,9 @@ static bool is_id_only(const bson_t *key) {
   return !doc_first(key, &it) || (strcmp(bson_iter_key(&it), "_id") == 0 && !bson_iter_next(&it));
 }
 
-// Readers of the log find the collection by its name, also when it has another one since, or is gone. One without a
-// name (a file's, not yet a collection's) is nothing to them.
+// Records the collection's name in the entry, so that readers of the log know it even if the collection is later
+// renamed or dropped. Does nothing for an internal collection or one without a name, or if the entry has just named the
+// collection.
 static void append_name(struct change_list *l, struct buf *change, const struct collection *c) {
   if (!c->ns || c->internal || (l->has_named && !memcmp(l->named, c->uuid, sizeof l->named))) return;
   writer_string(change, "ns", c->ns);
@@ -159,7 +160,8 @@ void change_replace(struct change_list *l, const struct collection *c, uint32_t 
   put(l, CHANGE_PUT, c, file, rid, doc, true);
 }
 
-// The part of a change of place that nobody but the files has to know.
+// Adds the delete that removes a relocated document from its old file. Only the files need it, so it is marked with
+// `q`.
 static void leave_place(struct change_list *l, const struct collection *c, struct document_place at,
                         const bson_t *before) {
   bson_value_t id;
@@ -467,6 +469,6 @@ void change_announce(struct change_list *l, const char *what, const uint8_t *uui
 void change_again(struct change_list *l, const bson_t *change) {
   if (!l->n) open_entry(l);
   writer_add_element(&l->entry, l->n++, change);
-  l->has_named = false; // it may name a collection itself
+  l->has_named = false; // the copied change may name another collection
   note_length(l);
 }

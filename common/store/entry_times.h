@@ -13,7 +13,7 @@
 #include "common/store/change.h"
 
 struct entry_times {
-  uint64_t time;       // of the current operation
+  uint64_t time;       // the time of the current operation
   const uint8_t *next; // the start of the next operation, which points into the entry
   uint32_t left;       // the number of operations that follow
 };

@@ -1,5 +1,6 @@
-// Decides documents for partial filters with regular expressions (common/query/index/regex_filter.h) before the store
-// needs the verdicts. These functions may yield through the budget, and they fail with its error.
+// Evaluates partial filters with regular expressions (common/query/index/regex_filter.h) on documents before the store
+// needs the results. A document is *decided* when its result is cached. These functions may yield through the budget,
+// and they fail with its error.
 #ifndef SHARDLET_STORE_LOOKAHEAD_H
 #define SHARDLET_STORE_LOOKAHEAD_H
 

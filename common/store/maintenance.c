@@ -1,10 +1,11 @@
-// What runs beside applying: commits that are due, checkpoints, snapshots, removal of files.
+// The store's background work: commits that are due, checkpoints, snapshots and the removal of files.
 //
-// A checkpoint copies a WAL into its file. The pool does it on a second connection (PASSIVE: nobody waits), up to what
-// is committed when it begins. Only a WAL that is copied to its end, with nobody reading it, is written from its
-// beginning again; under steady writes it would grow for ever. So once little is left, nothing is applied during one
-// more pass (backpressure.h). Then the loop ends its transaction and finds nothing left to copy: it never waits for the
-// disk, whose fsync takes 10 ms at best and half a second when others keep it busy.
+// A checkpoint copies a WAL into its database file. The thread pool does that on a second connection, in PASSIVE mode
+// so that no writer waits, and it copies what was committed when it began. SQLite restarts a WAL only if it is
+// completely copied and has no reader, so under steady writes the WAL would grow forever. When little is left to copy,
+// entries are therefore held back during one more pass (backpressure.h). The event loop then ends its transaction and
+// finds nothing left to copy. It thus never waits for an fsync, which takes 10 ms at best and half a second on a busy
+// disk.
 //
 // A WAL's file keeps its size while the database is being written, because overwriting is faster than extending. It is
 // truncated when the database is idle. It is also truncated if the disk is nearly full, because a member that rejects
@@ -28,13 +29,16 @@
 #include "common/store/mvcc/shared_versions.h"
 
 enum {
-  POOL_PASSES = 3, // of the pool over one WAL, while much comes in; writers are held back during the last one
-  FREE_MS = 10,    // how old the free space may be that a write goes by: its reserve is more than comes in meanwhile
-  ROOM_MS = 100,   // how often a snapshot looks whether there is room again
-  GIVE_BACK = 64 << 10, // a smaller WAL's file is not worth it; there may be hundreds
-  SMALL_WAL = 1 << 20,  // counts with its whole size as space that a checkpoint needs
-  GIVE_BACK_MS = 1000,  // how often, while the disk is nearly full
-  LAST_PASS = 2 << 20, // what may be left for the pass during which nothing is applied: some milliseconds, and an fsync
+  POOL_PASSES = 3, // the most passes over one WAL before the final one; writers are throttled during the last of them
+  // How long a measurement of the free space is reused. The reserve exceeds what can be written in that time.
+  FREE_MS = 10,
+  ROOM_MS = 100,        // how often a snapshot checks whether disk space is available again
+  GIVE_BACK = 64 << 10, // a smaller WAL is not truncated, because there may be hundreds and each frees little
+  SMALL_WAL = 1 << 20,  // up to this size, a checkpoint is assumed to need as much space as the whole WAL
+  GIVE_BACK_MS = 1000,  // the interval between truncations of the WALs while the disk is nearly full
+  // The most that may be left for the final pass, during which no entry is applied. It takes a few milliseconds and an
+  // fsync.
+  LAST_PASS = 2 << 20,
 };
 
 // Returns a copy of the list of databases that stays valid over yields. They are not pinned, because the number of open
@@ -63,8 +67,8 @@ static void release_list(struct db **list, size_t n) {
 
 struct checkpoint_job {
   const char *path;
-  bool last;      // no other connection is open: the WAL is to go
-  bool new_names; // of the file or its WAL: db_sync_names()
+  bool last;      // no other connection is open, so closing this one removes the WAL
+  bool new_names; // the directory must be synced first; see db_sync_names()
   bool guarded;   // the WAL may be fully copied, and the event loop may commit during the job
   int mode;       // of sqlite3_wal_checkpoint_v2(); 0 is PASSIVE
   int rc, wal_frames, copied_frames;
@@ -88,7 +92,8 @@ static void run_checkpoint(void *arg) {
     j->rc = sqlite3_exec(sql, "PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0", NULL, NULL, NULL);
   if (j->rc == SQLITE_OK && j->guarded) j->rc = open_guard(j->path, &guard);
   if (j->rc == SQLITE_OK) j->rc = sqlite3_wal_checkpoint_v2(sql, NULL, j->mode, &j->wal_frames, &j->copied_frames);
-  if ((j->rc & 0xff) == SQLITE_CANTOPEN && file_no_descriptors()) j->rc = SQLITE_BUSY; // another time
+  // Without a free descriptor, try again later.
+  if ((j->rc & 0xff) == SQLITE_CANTOPEN && file_no_descriptors()) j->rc = SQLITE_BUSY;
   sqlite3_close_v2(guard);
   if (!j->last && sql) sqlite3_db_config(sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
   sqlite3_close_v2(sql);
@@ -100,9 +105,9 @@ static void check_job(const struct db *d, const struct checkpoint_job *j) {
             sqlite3_errstr(j->rc), "check the disk's space and health and start again, nothing acknowledged is lost");
 }
 
-// A pass of the pool; returns how much was written meanwhile.
+// Runs one checkpoint pass in the thread pool, and returns how many bytes were written meanwhile.
 static size_t pool_pass(struct operation *op, struct store *s, struct db *d) {
-  policy_commit(op, s, d); // so that it may copy all there is
+  policy_commit(op, s, d); // Commit first, so that the pass can copy everything.
   if (!d->sql || !d->wal_bytes) return 0;
   size_t before = d->wal_bytes;
   struct checkpoint_job j = {.path = d->path, .new_names = !d->named, .guarded = !d->wal_uncopied && !s->holds};
@@ -132,7 +137,7 @@ static void checkpoint_open(struct operation *op, struct store *s, struct db *d,
   }
   d->checkpoint = CHECKPOINT_RUNNING;
   scans_save_all(s);
-  if (!d->sql) return; // dropped meanwhile
+  if (!d->sql) return; // The file was dropped meanwhile.
   s->holds = true;
   (void)pool_pass(op, s, d);
   truncate_oversized_wal(op, s, d, most);
@@ -143,13 +148,14 @@ static void checkpoint_open(struct operation *op, struct store *s, struct db *d,
   db_checkpoint(d);
 }
 
-// One that was closed with its WAL beside it.
+// Checkpoints a database that was closed without a checkpoint, and thus still has a WAL.
 static void checkpoint_closed(struct operation *op, struct db *d) {
   struct checkpoint_job j = {.path = d->path, .last = true, .new_names = true, .guarded = true};
   op_run_in_pool(op, run_checkpoint, &j);
   d->wal_uncopied = false;
   check_job(d, &j);
-  if (d->sql || j.rc != SQLITE_OK) return; // opened again meanwhile: then its WAL is that one's business
+  // If the database was opened again meanwhile, the new connection tracks its WAL.
+  if (d->sql || j.rc != SQLITE_OK) return;
   d->wal_bytes = 0;
   // An outside reader can keep the checkpoint from copying, and then the WAL still needs its fsync.
   if (j.copied_frames == j.wal_frames && !db_wal_file_bytes(d)) d->unsynced = false;
@@ -194,7 +200,7 @@ static uint64_t confirmed_dirty(uint64_t estimate) {
   return estimate < most ? estimate : most;
 }
 
-// What the open transactions will add to the WALs.
+// Returns the bytes that the open transactions will add to the WALs.
 static uint64_t uncommitted_bytes(const struct store *s) {
   uint64_t bytes = 0, new_files = 0;
   for (const struct db *d = s->all; d; d = d->next) *(d->in_memory ? &new_files : &bytes) += d->dirty_bytes;
@@ -209,8 +215,9 @@ static void count_uncopied(struct store *s) {
   }
 }
 
-// A checkpoint that finds the disk full waits, and all upkeep with it, so one that may not fit is not begun: whoever
-// fills the disk, the member goes on as a reader.
+// Returns true if the disk has space for the checkpoint. A checkpoint that meets a full disk waits and blocks all other
+// maintenance, so one that may not fit is not started. The member thus keeps serving reads even if another process
+// fills the disk.
 static bool fits(const struct store *s, const struct db *d) {
   return growth_bytes(d) + confirmed_dirty(d->dirty_bytes) <= room_left(s->dbpath);
 }
@@ -327,7 +334,7 @@ static void run_removals(struct operation *op, struct store *s) {
   struct removal *gone = removal_begin(s, durable);
   struct error err;
   op_run_in_pool(op, unlink_job, gone);
-  while (gone) { // one by one: some are closed only now
+  while (gone) { // End the removals one by one and yield in between, because some of the files are closed only now.
     struct removal *r = gone;
     gone = r->next;
     r->next = NULL;
@@ -336,7 +343,7 @@ static void run_removals(struct operation *op, struct store *s) {
   }
 }
 
-// --- the timer's and the log's calls ---
+// --- periodic maintenance and snapshots ---
 
 // Checkpoints follow each commit at once, before the next transaction has collected pages that they would have to commit.
 static void commit_deferred(struct operation *op, struct store *s) {
@@ -398,7 +405,8 @@ void store_complete_indexes(struct operation *op, struct store *s) {
   s->policy.completions--;
 }
 
-// Makes the catalog say durably that all files have everything up to `index`, before the log says so (pairing.h).
+// Durably records in the catalog that all files have the entries up to `index`. This must precede the log's own record
+// of the snapshot (pairing.h).
 static void record_snapshot(struct operation *op, struct store *s, uint64_t index, const bson_t *manifest) {
   struct sync_job j = {0};
   scans_save_all(s);
@@ -437,7 +445,8 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
     op_run_in_pool(op, sync_run, &j);
     record_snapshot(op, s, index, &manifest);
   } else {
-    for (size_t i = 0; i < n; i++) list[i]->fresh = list[i]->unsynced = true; // as if nothing had been
+    // The snapshot was interrupted before its sync, so every file must be synced by the next one.
+    for (size_t i = 0; i < n; i++) list[i]->fresh = list[i]->unsynced = true;
   }
   release_list(list, n);
   bson_destroy(&manifest);

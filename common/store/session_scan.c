@@ -19,7 +19,7 @@ struct session_scan {
   struct store *store;
   uint8_t (*lsids)[16]; // the sessions to read
   size_t n, cap, at;
-  int64_t last_stmt; // the last record that was read of the session `at`
+  int64_t last_stmt; // the statement id of the last record that was read of the session `at`
   struct map *names; // namespace -> uint64_t, the stamp up to which the scan covers its group
   uint64_t created;  // session_index_stamp() at the creation of a scan by name
   struct name_selection selection;
@@ -28,8 +28,8 @@ struct session_scan {
   const uint8_t *omitted;    // may be NULL
   const char *ns;
   struct key min, max;
-  int64_t selected_txn; // of the last selected record of the session `at`, or -1
-  uint64_t last_time;   // of the last record that was read
+  int64_t selected_txn; // the transaction number of the last selected record of the session `at`, or -1
+  uint64_t last_time;   // the time of the last record that was read
 };
 
 // --- choosing the sessions ---
@@ -200,8 +200,8 @@ static bool is_recent(const struct session_scan *x, uint64_t time) {
   return time && session_minutes_reach(sessions_minutes(x->store), time);
 }
 
-// A copy renews a record's session, so an old record counts as nameless. Otherwise the shards could pass it to each
-// other forever.
+// Returns true if the record is recent and has a selected name. Copying a record renews its session, so the shards
+// could pass an old record to each other forever if it were selected.
 static bool has_selected_name(const struct session_scan *x, const struct row *r) {
   const bson_t *reply = DOC_VIEW(r->reply.data, r->reply.len);
   return is_recent(x, time_of(r)) && map_gets(x->names, doc_str(reply, RECORD_NAME_FIELD, ""));
@@ -228,8 +228,9 @@ static bool select_by_range(struct session_scan *x, const struct row *r, struct 
   return true;
 }
 
-// The session's earlier writes have lost their records, so any of them may have been in the range. The marker has the
-// previous transaction number, because statements of the latest one may still be on their way to the range.
+// Adds a marker for the session's earlier writes. They have lost their records, so any of them may have been in the
+// range. The marker has the previous transaction number, because statements of the latest one may still arrive for the
+// range.
 static void mark_earlier_writes(const struct session_scan *x, struct bson_array *out) {
   const struct session *session = map_get(sessions_index(x->store)->by_lsid, x->lsids[x->at], sizeof *x->lsids);
   if (!session || session->txn <= 0 || session->txn == x->selected_txn || !is_recent(x, x->last_time)) return;

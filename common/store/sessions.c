@@ -1,7 +1,7 @@
-// Retryable-write records: what each statement of a session's latest transaction number answered.
+// The records of retryable writes, which store the reply to each statement of a session's latest transaction number.
 //
-// Bounded by two rules that depend on the log alone, so that all members keep the same records: a higher transaction
-// number removes what the session had before, and an idle session expires (session_minutes.h).
+// Two rules limit their number. A higher transaction number removes the session's earlier records, and an idle session
+// expires (session_minutes.h). Both depend only on the log, so all members keep the same records.
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
@@ -59,7 +59,8 @@ static void load_record(struct sessions *t, sqlite3_stmt *q) {
   session_index_note(&t->index, session, doc_str(reply, RECORD_NAME_FIELD, NULL), uuid.len == 16 ? uuid.data : NULL);
 }
 
-// After a step back, a release before 0.9 leaves recent sessions outside the listed minutes.
+// Renews a session whose minute is not listed. After the clock has stepped back, a release before 0.9 leaves recent
+// sessions in that state.
 static bool renew_if_unlisted(void *minutes, const void *lsid, size_t len, void *value) {
   struct session *session = value;
   if (!session_minutes_contain(minutes, session->wall_ms)) session->wall_ms = session_minutes_newest_ms(minutes);
@@ -256,9 +257,11 @@ void sessions_apply(struct store *s, const struct change *c) {
     session->txn = r.txn;
     session->highest = r.stmt;
   }
-  if (r.txn < session->txn) return; // of a chunk that came here: the session has gone on since
+  // The record has arrived with a migrated chunk, and the session has since begun a later write.
+  if (r.txn < session->txn) return;
   if (r.txn > session->txn) {
-    // The common case, one statement after the other, replaces the one row.
+    // In the common case, each write has one statement with the same id, whose record simply overwrites the previous
+    // one.
     if (session->several || session->highest != r.stmt) remove_records(t, r.lsid, 16);
     session->several = false;
     session->written = 0;
@@ -358,7 +361,8 @@ bool store_session_ends_in(struct store *s, const uint8_t lsid[16], const uint8_
 
 // --- markers ---
 
-// A batch has far fewer statements, so the ids of markers are free. They are stored, so the hash must not change.
+// Returns the statement id of a namespace's marker. It is above the ids of real statements, because a batch has far
+// fewer. The ids are stored, so the hash must not change.
 static int32_t marker_id(const char *ns) {
   return (int32_t)((uint32_t)crc32(0, (const Bytef *)ns, (uInt)strlen(ns)) >> 2 | 1U << 30);
 }

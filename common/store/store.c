@@ -1,4 +1,4 @@
-// Opening and closing a member's data directory; its local state.
+// Opens and closes a member's data directory.
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
@@ -40,7 +40,7 @@ static bool check_directory(const char *path, struct error *err) {
       path, (long)geteuid(), strerror(errno), (long)st.st_uid, (long)geteuid());
 }
 
-// Held as long as the descriptor is open; it goes with the process, however that ends.
+// Locks the data directory. The lock is held while its descriptor is open, so it is released however the process ends.
 static bool lock_directory(struct store *s, struct error *err) {
   char *path = string_new("%s/store.lock", s->base);
   s->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -115,7 +115,7 @@ static bool open_internal(struct store *s, struct error *err) {
   struct db *d = &s->internal;
   d->owner_ops = &ops;
   d->owner = s;
-  // Before the first snapshot the log has everything, so that it can be made again.
+  // Before the first snapshot, the log has all entries, so the file can be created again.
   bool may_create = s->snapshot == 0;
   if (!db_open(d, false, err)) {
     bool damaged = err->code == ERR_UserDataInconsistent;
@@ -142,13 +142,14 @@ static void take_maximum(uint64_t *to, uint64_t n) {
 }
 
 bool store_load(struct store *s, struct error *err) {
-  bool fresh = !directory_has_data(s->dbpath); // or a first start that a crash ended
+  // The directory also counts as fresh if a crash has interrupted the first start.
+  bool fresh = !directory_has_data(s->dbpath);
   bool ok = pairing_check_directory(s, fresh, err) && catalog_open(s, fresh, err) && open_internal(s, err) &&
             catalog_load(s, err);
   pairing_end_load(s);
   if (!ok) return false;
   s->sessions = sessions_load(s);
-  s->stale_ids = true; // at the first purge it turns out whether there are any
+  s->stale_ids = true; // the first purge finds out whether there are any stale rows
   take_maximum(&s->replay_target, s->catalog.applied);
   take_maximum(&s->replay_target, s->internal.applied);
   take_maximum(&s->replay_target, unknown_files_applied(s));
@@ -250,8 +251,8 @@ static bool load_generation(struct store *s, const struct store_options *o, stru
 
 struct store *store_open(const struct store_options *o, struct error *err) {
   if (!check_directory(o->dbpath, err)) return NULL;
-  // SQLite's counters of memory, which nobody reads, cost a mutex of the process at every allocation. Refused without
-  // harm when SQLite is in use already.
+  // Turn off SQLite's memory statistics, which are never read and cost a global mutex in every allocation. The call
+  // fails harmlessly if SQLite is already in use.
   (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   page_cache_install();
   struct store *s = store_alloc(o->dbpath, 0, o->role);
@@ -263,7 +264,8 @@ struct store *store_open(const struct store_options *o, struct error *err) {
     store_free(s);
     return NULL;
   }
-  // If no file has an entry, the member serves reads at once, and no end of a replay starts the history.
+  // If no file has an entry, the member serves reads at once. The history must then begin here, because there is no
+  // replay whose end would start it.
   if (!s->replay_target) history_begin(&s->history, s->last_ts);
   return s;
 }
@@ -285,7 +287,7 @@ void store_replay_done(struct store *s) {
   history_begin(&s->history, s->last_ts);
 }
 
-// Everything is made durable first, so that the catalog may say so last: the next start replays nothing.
+// Syncs all other files first and then records that in the catalog, so that the next start replays nothing.
 void store_close(struct store *s) {
   if (!s) return;
   store_commit_all(s);
@@ -295,7 +297,7 @@ void store_close(struct store *s) {
     if (d == &s->catalog) continue;
     if (d->sql && d != &s->internal) store_closed(s, d);
     db_close(d, d->wal_bytes + FULL_BYTES <= room_left(s->dbpath));
-    d->unsynced = true; // a WAL stays where it was closed before, or where somebody outside has the file open
+    d->unsynced = true; // A WAL remains if the database was already closed, or if another process has the file open.
     sync_add_database(d, &j);
     pairing_list_file(s, d, &manifest);
   }
@@ -306,7 +308,8 @@ void store_close(struct store *s) {
   pairing_write_manifest(s, &manifest);
   bson_destroy(&manifest);
   db_close(&s->catalog, true);
-  db_sync_wal(&s->catalog); // there is one only if somebody outside has the file open, and then it is what counts
+  // A WAL remains only if another process has the catalog open, and it then holds the last commit.
+  db_sync_wal(&s->catalog);
   struct removal *gone = removal_begin(s, UINT64_MAX);
   removal_unlink(gone);
   removal_end(gone);

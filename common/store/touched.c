@@ -1,4 +1,4 @@
-// What the entry that is being applied has touched, and what becomes of that at its end.
+// Tracks the databases that the current entry has written, and completes them at the end of the entry.
 //
 // An entry can write to more files than the process may have open. A file is then committed and closed between two
 // changes. It stores how many changes of the entry it has, so that a replay skips exactly those.

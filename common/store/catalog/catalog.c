@@ -127,7 +127,8 @@ static void make(struct store *s) {
   db_meta_set_blob(d, "role", s->role, strlen(s->role));
   db_meta_set_i64(d, "applied", 0);
   db_exec(d, "COMMIT");
-  db_checkpoint(d); // and so fsynced: a directory with other files but without a catalog is a damaged one
+  // The checkpoint syncs the new catalog, because a directory with data files but no catalog counts as damaged.
+  db_checkpoint(d);
 }
 
 static bool check_owner(struct store *s, struct error *err) {
@@ -150,7 +151,8 @@ bool catalog_open(struct store *s, bool fresh, struct error *err) {
   d->owner = s;
   bool ok = db_open(d, fresh, err);
   bool paired = s->pairing.log && s->pairing.log->member; // the catalog was durable before the log got this id
-  if (!ok && fresh && !paired && err->code == ERR_UserDataInconsistent) { // a first start that the power ended
+  // A power loss has interrupted the first start.
+  if (!ok && fresh && !paired && err->code == ERR_UserDataInconsistent) {
     unlink_database(d->path);
     ok = db_open(d, fresh, err);
   }

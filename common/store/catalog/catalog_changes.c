@@ -1,8 +1,8 @@
-// Changes to the catalog: collections, indexes, files, intervals. Memory and catalog.sqlite are changed together, and
-// then the files that such a change concerns.
+// Applies changes of collections, indexes, files and intervals. Each change updates the memory and catalog.sqlite
+// together, and then the files that it affects.
 //
-// The catalog skips what it has already, like any file. Each file of a collection decides by itself, too: the catalog
-// may stand at a later entry than a file, or at an earlier one.
+// Like any file, the catalog skips the changes that it already has. Each file of a collection decides that separately,
+// because after a crash the catalog can be ahead of a file or behind it.
 #include <stdlib.h>
 
 #include "common/base/log.h"
@@ -13,7 +13,7 @@
 #include "common/store/internal.h"
 #include "common/store/tables/rebuild.h"
 
-// Whether the catalog needs the entry.
+// Returns true if the catalog lacks the current change.
 static bool needed(struct store *s) {
   return store_touch(s, &s->catalog);
 }
@@ -29,7 +29,7 @@ static void ignored(const struct change *c, const char *why) {
 
 // --- files ---
 
-// What a new file of the collection begins with.
+// Builds the definitions with which a new file of the collection starts.
 static void definitions_of(const struct collection_core *c, bool own_id, bson_t *out) {
   table_definitions(out, c->uuid, own_id, c->shard_key);
   struct bson_array rows = BSON_ARRAY_BEGIN(out, "x");
@@ -52,13 +52,15 @@ static void need_ids(struct collection_core *c) {
   if (!ids_load(c, &err)) {
     log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", &err);
   }
-  // One that is there, and has not come to this entry, is of an earlier life of the collection (removal.c).
+  // An existing ids file that has not reached this entry belongs to an earlier collection with the same UUID
+  // (removal.c), so its rows are stale.
   if (c->ids->db.sql && db_newest_entry(&c->ids->db) < c->store->entry) catalog_add_stale_ids(c, 0);
 }
 
 static void new_file(struct collection_core *c, uint32_t id, enum file_state state, struct key min, struct key max) {
   struct store *s = c->store;
-  // Under a collation keys depend on ICU's version: they are kept where they can be made anew, with the documents.
+  // Under a collation, keys depend on the version of ICU. They are therefore stored with the documents, where they can
+  // be rebuilt.
   // The ids file requires unique values, which a time series collection does not have.
   bool own_id = c->internal || doc_has(c->options, "collation") || doc_has(c->options, "timeseries") ||
                 shard_key_determines_id(c->shard_key);
@@ -72,7 +74,7 @@ static void new_file(struct collection_core *c, uint32_t id, enum file_state sta
     catalog_put_next_file(s);
   }
   if (!own_id) need_ids(c);
-  // It may be there: after a crash a file can be ahead of the catalog.
+  // The file may already exist, because after a crash it can be ahead of the catalog.
   struct error err = {0};
   if (!file_load(f, &definitions, &err)) {
     log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", &err);
@@ -81,7 +83,8 @@ static void new_file(struct collection_core *c, uint32_t id, enum file_state sta
   core_mark_stale(c);
 }
 
-// Makes the files of a creation's entry. Not only with the catalog's own change: that can be durable without the files.
+// Creates the files of a `create` or `file` change. This is necessary even if the catalog already has the change,
+// because the catalog can be durable without the files.
 static void make_files(struct store *s, const struct change *ch) {
   struct store_file *f = file_find(s, ch->file);
   struct collection_core *c = core_by_uuid(s, ch->uuid);
@@ -193,7 +196,7 @@ static void set_options(struct store *s, const struct change *ch) {
   core_mark_stale(c);
 }
 
-// --- what the catalog and each file of a collection keep ---
+// --- changes that affect both the catalog and each file of a collection ---
 
 static void each_file(struct collection_core *c, const struct change *ch,
                       void (*fn)(struct table *t, const struct change *ch)) {
@@ -223,7 +226,7 @@ static void set_shard_key(struct store *s, const struct change *ch) {
     c->shard_key = bson_copy(&key);
     catalog_put_collection(c);
     struct store_file *lowest = core_lowest_active(c);
-    // Without a key there is one place for new documents.
+    // Without a shard key, all new documents go to one file.
     if (bson_empty(&key) && lowest) intervals_init(&c->intervals, lowest->table.file);
     catalog_put_intervals(c);
     core_mark_stale(c);
@@ -353,7 +356,8 @@ static void unfile(struct store *s, const struct change *ch) {
   file_forget(f, false);
 }
 
-// What a merge forgets goes on in `heir`. The intervals are the catalog's alone, as they are at this entry.
+// Removes a merged file, whose documents are now in `heir`. The heir takes over the intervals that the catalog assigns
+// to that file at this entry.
 static void forget_merged(struct collection_core *c, uint32_t file, struct store_file *heir) {
   struct store_file *f = core_file(c, file);
   if (!f || f == heir) return;

@@ -55,7 +55,8 @@ static bool load_interval(struct store *s, sqlite3_stmt *q, struct error *err) {
   return true;
 }
 
-// A catalog that cannot be read is a damaged directory, and said so, not a reason to end the process.
+// Calls row() for each result of the query. If the catalog cannot be read, it reports a damaged directory instead of
+// ending the process.
 static bool load_rows(struct store *s, const char *sql,
                       bool (*row)(struct store *s, sqlite3_stmt *q, struct error *err), struct error *err) {
   sqlite3_stmt *q = NULL;

@@ -1,4 +1,5 @@
-// Collections in memory: a core for each, which applying changes, and the immutable generations that readers hold.
+// Collections in memory. Each has a mutable core, which log entries change, and immutable generations, which readers
+// hold.
 #include <stdlib.h>
 #include <string.h>
 
@@ -70,7 +71,7 @@ void core_set_dropped(struct collection_core *c) {
 }
 
 void core_free(struct collection_core *c) {
-  if (c->stale) { // it is on the entry's list
+  if (c->stale) { // Remove it from the list of collections that need a new generation.
     struct collection_core **at = &c->store->stale;
     while (*at != c) at = &(*at)->next_stale;
     *at = c->next_stale;

@@ -1,4 +1,4 @@
-// Numbers of a collection: counters that run ahead on a primary, and statistics.
+// The statistics of a collection, and the id counters that run ahead of the applied state on a primary.
 #include "common/store/internal.h"
 
 int64_t collection_next_rid(struct collection *c) {
@@ -37,7 +37,7 @@ void store_reset_counters(struct store *s) {
 
 // --- statistics ---
 
-enum { INDEX_ROW_OVERHEAD = 8 }; // record header and rid, beside the key
+enum { INDEX_ROW_OVERHEAD = 8 }; // the bytes of a row's header and record id, in addition to its key
 
 static int64_t table_index_bytes(const struct table_index *i) {
   return i->key_bytes + i->entries * INDEX_ROW_OVERHEAD;
@@ -67,6 +67,6 @@ void collection_stats(const struct collection *c, struct collection_stats *out) 
   }
   for (size_t i = 0; i < c->n_indexes; i++) out->index_bytes += collection_index_bytes(c, c->indexes[i]);
   if (core->ids) out->storage_bytes += core->ids->db.file_bytes;
-  // The collections of internal.sqlite share one file: what each takes of it is what it holds.
+  // The internal collections share one file, so each reports the size of its documents and indexes.
   if (core->internal) out->storage_bytes = out->bytes + out->index_bytes;
 }

@@ -1,4 +1,4 @@
-// The questions that code asks about a collection's kind and about its _id keys. None of these functions yields.
+// Queries about a collection's kind and about its _id keys. None of these functions yields.
 //
 // Code that encodes, compares or locks an _id must use collection_id_key(), so that it agrees with the _id index.
 #ifndef SHARDLET_STORE_DESCRIPTION_H

@@ -6,7 +6,8 @@
 static void drop_draft(void *arg) {
   struct collection_core *c = arg, **at = &c->store->drafts;
   while (*at && *at != c) at = &(*at)->next_draft;
-  if (*at) *at = c->next_draft; // else the store's content was replaced by a copy since
+  // The draft is not in the list if an initial sync has replaced the store's content meanwhile.
+  if (*at) *at = c->next_draft;
   core_set_dropped(c);
   collection_unref(&c->newest->shown);
   c->newest = NULL;

@@ -1,5 +1,5 @@
-// Which file new documents of a range go to: a sorted list of intervals of the encoded shard key that covers
-// everything.
+// Maps each range of the shard key to the file for its new documents. The map is a sorted list of intervals that covers
+// all encoded keys.
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@ static struct key min_of(const struct owned_interval *i) {
   return (struct key){.data = i->min, .len = i->min_len};
 }
 
-// The position of the interval that k lies in.
+// Returns the position of the interval that contains k.
 static size_t position(const struct intervals *v, struct key k) {
   size_t low = 0, high = v->n; // list[low].min <= k < list[high].min
   while (high - low > 1) {

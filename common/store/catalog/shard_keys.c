@@ -1,4 +1,4 @@
-// The shard key as the store needs it: what a key says about _id, and bounds that stand for everything.
+// Checks whether a shard key follows from the _id, and recognizes the bounds that mean "unbounded".
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -10,7 +10,7 @@ bool shard_key_determines_id(const bson_t *pattern) {
   return strcmp(bson_iter_key(&it), "_id") == 0 && !bson_iter_next(&it);
 }
 
-// Whether the bound is `fields` times a value that is encoded as this one byte.
+// Returns true if each of the bound's `fields` values is the single value of `type`, which is MinKey or MaxKey.
 static bool is_all(struct key bound, uint32_t fields, bson_type_t type) {
   __attribute__((cleanup(buf_cleanup))) struct buf one = {0};
   key_append(&one, &(bson_value_t){.value_type = type}, false);

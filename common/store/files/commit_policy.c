@@ -198,7 +198,7 @@ static bool must_not_grow(const struct store *s, const struct db *d) {
           (d->checkpoint != CHECKPOINT_NONE && d->bulk_load && d->dirty_bytes > PASS_BYTES));
 }
 
-// This is asked for each entry, so it skips the closed files, which have no transaction.
+// This function runs for each entry, so it skips the closed files, which have no transaction.
 bool policy_holds(const struct store *s) {
   for (const struct db *d = s->newest; d; d = d->older)
     if (must_not_grow(s, d)) return true;

@@ -1,4 +1,4 @@
-// Copies of a data directory, the store's side: the list of files, an image of each, and putting a store on a copy.
+// The store's part of an initial sync. It lists the files, makes an image of each, and switches a store to a copy.
 #include "common/store/files/copy.h"
 
 #include <errno.h>
@@ -43,8 +43,8 @@ struct copy_job {
   int64_t bytes;
 };
 
-// All pages in one read transaction: the WAL cannot be begun anew meanwhile, so it is done at the disk's speed, into a
-// file of our own, and not at the speed of whoever reads that.
+// Copies all pages in one read transaction. The WAL cannot restart during that transaction, so the pages go to a
+// temporary file at the speed of the disk, and not directly to a receiver that may be slow.
 static int copy_pages(const struct copy_job *j) {
   sqlite3 *from = NULL, *to = NULL;
   int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
@@ -92,7 +92,7 @@ int store_copy_file(struct operation *op, struct store *s, const char *name, int
   }
   struct copy_job j = {.from = arena_strdup(op->arena, d->path),
                        .to = arena_printf(op->arena, "%s/copying-%llu", s->base, (unsigned long long)++s->copies)};
-  d->pins++; // neither closed nor unlinked
+  d->pins++; // keeps the file from being closed or unlinked
   op_run_in_pool(op, run_copy, &j);
   d->pins--;
   *bytes = j.bytes;
@@ -101,7 +101,7 @@ int store_copy_file(struct operation *op, struct store *s, const char *name, int
   return j.fd;
 }
 
-// --- putting a store on a copy ---
+// --- switching a store to a copy ---
 
 bool store_generation_check(struct store *s, uint64_t generation, struct error *err) {
   struct store *copy = store_alloc(s->base, generation, s->role);
@@ -110,7 +110,7 @@ bool store_generation_check(struct store *s, uint64_t generation, struct error *
   return ok;
 }
 
-// A table of internal.sqlite: not dropped there, only forgotten here.
+// Removes a table of internal.sqlite from memory, without dropping it from the database.
 static void forget_table(struct store_file *f) {
   uint32_t id = f->table.file;
   (void)map_remove(f->store->files, &id, sizeof id);

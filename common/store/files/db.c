@@ -20,7 +20,7 @@
 #include "common/store/files/wal_vfs.h"
 
 enum {
-  BUSY_MS = 10000,           // for another process's sqlite3 that writes, or closes while we open
+  BUSY_MS = 10000,           // the wait for a lock of an external sqlite3 process that is writing or closing the file
   EMPTY_BYTES = 2 * DB_PAGE, // of a database that has only its meta table
   NEW_FILE_BYTES = 64 << 10, // of disk space for a new database, its WAL and the WAL's index
 };
@@ -46,7 +46,7 @@ static int on_wal(void *arg, sqlite3 *sql, const char *name, int pages) {
   return SQLITE_OK;
 }
 
-// Everything that opening needs can fail on a damaged or foreign file, so it is checked here and not fatal.
+// Runs SQL without ending the process on an error, because every step of opening can fail on a damaged or foreign file.
 static bool try_exec(struct db *d, const char *sql) {
   return sqlite3_exec(d->sql, sql, NULL, NULL, NULL) == SQLITE_OK;
 }
@@ -85,15 +85,15 @@ static bool set_up(struct db *d, bool create, bool new) {
   sqlite3_busy_timeout(d->sql, BUSY_MS);
   sqlite3_extended_result_codes(d->sql, 1);
   if (!try_exec(d, "PRAGMA page_size = 4096; PRAGMA auto_vacuum = NONE")) return false;
-  // A new file is not worth an fsync yet (2 to 20 ms in the loop's thread): until a snapshot has made it durable the
-  // log can make it again.
+  // A new file is not synced, which would block the event loop for 2 to 20 ms. The log can recreate the file until a
+  // snapshot has made it durable.
   if (new && !try_exec(d, "PRAGMA synchronous = OFF; PRAGMA journal_mode = OFF")) return false;
   if (!try_exec(d, "PRAGMA locking_mode = NORMAL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;"
                    "PRAGMA secure_delete = OFF; PRAGMA temp_store = MEMORY; PRAGMA foreign_keys = OFF"))
     return false;
   if (create && !try_exec(d, create_meta)) return false;
   if (!try_exec(d, "PRAGMA synchronous = NORMAL")) return false;
-  // What a long reader outside has held up is given back to the disk when the WAL begins anew.
+  // An external reader can make the WAL grow. This limit shrinks the file again when the WAL restarts.
   char limit[60];
   (void)snprintf(limit, sizeof limit, "PRAGMA journal_size_limit = %zu", d->limits->wal);
   if (!try_exec(d, limit)) return false;
@@ -114,9 +114,9 @@ static void read_wal_size(struct db *d) {
   d->wal_bytes = db_wal_file_bytes(d);
   d->wal_tried = 0;
   d->wal_uncopied = false;
-  // What a killed process has committed may never have been fsynced.
+  // The commits of a killed process may never have been synced.
   if (d->wal_bytes) d->unsynced = true;
-  if (!d->wal_bytes) d->named = false; // it is about to be made
+  if (!d->wal_bytes) d->named = false; // The WAL is about to be created, so its directory entry will need a sync.
   // A large WAL of an earlier process is released when the file is idle, even if nothing is written to it again.
   if (d->wal_bytes > (size_t)tunables.idle_wal_bytes) d->written = true;
   if (d->wal_bytes <= d->limits->wal || !d->limits->defer_until) return;
@@ -137,7 +137,8 @@ static bool has_row(struct db *d, const char *sql, bool *has) {
   return ok;
 }
 
-// Of a file whose creation was never fsynced the power may have taken any page, also the table's.
+// Checks whether the meta table exists, and also reads it. If the file's creation was never synced, a power loss may
+// have destroyed any page, including that table's.
 static bool has_meta(struct db *d, bool *has) {
   bool counted;
   return has_row(d, "SELECT 1 FROM sqlite_master WHERE name = 'meta'", has) &&
@@ -341,8 +342,8 @@ void db_read(struct db *d) {
 void db_write(struct db *d) {
   d->prepared = false;
   if (d->txn == DB_WRITE) return;
-  // A transaction that has read may stand on a state that another process has changed since (somebody's sqlite3);
-  // SQLite would not let it write. So writing begins in a new one.
+  // If another process, such as the sqlite3 shell, has changed the file since a read transaction began, SQLite does not
+  // let that transaction write. Writing therefore begins in a new one.
   if (d->txn == DB_READ) db_run(d, d->commit);
   // SQLite waits for the write lock only at the start of a transaction, and not if a read transaction begins to write.
   db_run(d, db_cached(d, "BEGIN IMMEDIATE"));
@@ -397,7 +398,8 @@ bool db_due(const struct db *d, int64_t now_ms) {
   if (d->commit_mode == COMMIT_DEFERRED) return false; // policy_next_due() decides
   if (d->txn == DB_WRITE)
     return d->dirty_bytes >= d->limits->commit_dirty || now_ms - d->since_ms >= tunables.commit_ms;
-  return d->txn == DB_READ; // nothing to lose, and it keeps the WAL from starting anew
+  // A read transaction is always due, because ending it costs nothing and it keeps the WAL from restarting.
+  return d->txn == DB_READ;
 }
 
 void db_checkpoint(struct db *d) {
@@ -408,7 +410,7 @@ void db_checkpoint(struct db *d) {
   if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY) db_fatal(d, "checkpoint");
   bool all = rc == SQLITE_OK && frames == copied;
   d->wal_tried = all ? 0 : d->wal_bytes;
-  if (all) d->wal_bytes = 0; // the next write begins it anew
+  if (all) d->wal_bytes = 0; // the next write restarts the WAL
 }
 
 void db_truncate_wal(struct db *d) {
@@ -441,7 +443,7 @@ int file_open_wal(const char *path) {
 void file_sync(const char *path) {
   if (!sync_files) return;
   int fd = open(path, O_RDONLY | O_CLOEXEC);
-  // Clients' connections may have all descriptors for a moment. What is to be durable waits for one.
+  // Client connections may briefly use all descriptors. The sync cannot be skipped, so it waits for one.
   for (int ms = 0; fd < 0 && (errno == EMFILE || errno == ENFILE) && ms < BUSY_MS; ms += 10) {
     (void)usleep(10000);
     fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -469,7 +471,7 @@ void db_sync_names(struct db *d) {
 }
 
 void db_sync_wal(struct db *d) {
-  db_sync_names(d); // else the power may take the WAL with all that is in it
+  db_sync_names(d); // Otherwise a power loss could remove the whole WAL.
   char *name = string_new("%s-wal", d->path);
   file_sync(name);
   free(name);

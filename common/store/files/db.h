@@ -1,13 +1,12 @@
-// One SQLite database file of the store: how it is opened, its one transaction, its statements, and what happens on
-// errors.
+// One SQLite database file of the store, with its connection, its transaction and its statements.
 //
-// All of it belongs to the loop's thread, on one connection a file. Reads and writes happen inside a transaction that
-// stays open over many log entries: a read outside of one costs 4 us more (two locks and the WAL's index). Whoever is
-// going to read or write calls db_read() or db_write() first; store_tick() ends transactions.
+// Each file has one connection, which only the loop's thread uses. Reads and writes run in a transaction that stays
+// open across many log entries, because a read outside a transaction costs 4 us more for two locks and the WAL's index.
+// Call db_read() or db_write() before you read or write. store_tick() ends the transactions.
 //
-// An error of SQLite ends the process: an I/O error rolls back the whole open transaction, and with it
-// entries that were answered already. The log has them, and the next start applies them again. A full disk is none:
-// disk_space.h.
+// An error of SQLite ends the process, because an I/O error rolls back the whole open transaction, including entries
+// that have been acknowledged. The log has these entries, and the next start applies them again. A full disk is not
+// such an error (disk_space.h).
 #ifndef SHARDLET_STORE_DB_H
 #define SHARDLET_STORE_DB_H
 
@@ -44,12 +43,12 @@ enum {
 };
 
 struct db_limits {     // bytes
-  size_t commit_dirty; // a transaction with as much of changes is committed
+  size_t commit_dirty; // a transaction is committed when it has this many dirty bytes
   // A checkpoint begins when the WAL is this large. A bulk load has an allowance beyond it (commit_policy.h).
   size_t checkpoint_wal;
-  size_t wal;              // past this, the loop checkpoints by itself right after a commit, however long that takes
-  size_t checkpoint_again; // after a checkpoint that could not copy all, when the WAL has grown by this
-  size_t scarce;           // with less than this free in the file system, files of WALs are given back to it
+  size_t wal;              // beyond this size, a commit runs a checkpoint in the event loop, however long that takes
+  size_t checkpoint_again; // after an incomplete checkpoint, the next one waits until the WAL has grown by this much
+  size_t scarce;           // with less free disk space, the WAL files are truncated
   size_t defer_from;       // a transaction with fewer dirty bytes is not deferred (commit_policy.h)
   size_t defer_until;      // the limit for the dirty bytes of all deferred transactions; 0 = none is deferred
   size_t pending_from;     // a smaller index has no pending rows (tables/pending_rows.h)
@@ -60,7 +59,8 @@ const struct db_limits *db_default_limits(void);
 
 struct db;
 struct db_owner {
-  void (*before_commit)(void *owner); // writes what it keeps in memory (counters, definitions)
+  // Writes the state that the owner keeps in memory, such as counters and definitions.
+  void (*before_commit)(void *owner);
   void (*closing)(void *owner);       // finalizes its statements
   void (*before_create)(void *owner); // creates the directory for a database that has been in memory
 };
@@ -86,9 +86,9 @@ struct entry_prefix {
 struct db {
   char *path;
   sqlite3 *sql;                // NULL = closed
-  bool missing;                // there is no such file (yet)
-  uint64_t applied;            // the last entry that is in it, the open transaction included
-  uint64_t entry;              // the entry that is being applied to it (0 = none): `applied` once that is complete
+  bool missing;                // the file does not exist, or not yet
+  uint64_t applied;            // the index of the last entry that it has, including the open transaction
+  uint64_t entry;              // the entry that is being applied to it, or 0; it becomes `applied` when it is complete
   uint32_t change;             // the number of the last change of that entry that has written to it
   struct entry_prefix partial; // the part that it has of an entry after `applied`
   uint64_t committed;          // `applied` as of the last commit
@@ -97,16 +97,16 @@ struct db {
   enum db_commit_mode commit_mode;
   enum db_checkpoint_phase checkpoint;
   int64_t since_ms;   // when the transaction began to write
-  size_t dirty_bytes; // what it wrote, estimated
-  size_t wal_bytes;   // what of the WAL is not known to be in the file, as of the last commit
+  size_t dirty_bytes; // an estimate of the bytes that the transaction has written
+  size_t wal_bytes;   // the bytes of the WAL that are not known to be checkpointed, as of the last commit
   bool wal_uncopied;  // the WAL certainly has a frame that no checkpoint has copied
-  size_t wal_tried;   // what it was when a checkpoint could not copy all (somebody outside reads); 0 = it could
-  int64_t file_bytes; // as of the last commit: pages of the database, WAL included
-  bool fresh;         // made, and never fsynced itself: the next snapshot does (sync.c)
+  size_t wal_tried;   // wal_bytes when an external reader kept the last checkpoint from finishing; otherwise 0
+  int64_t file_bytes; // the size of the database's pages, including those in the WAL, as of the last commit
+  bool fresh;         // the file is new and has never been synced, which the next snapshot does (sync.c)
   bool unsynced;      // committed since the WAL was last fsynced
-  bool named;         // the directory was fsynced since the file and its WAL were made
+  bool named;         // the directory has been synced since the file and its WAL were created
   bool awaits_pool;   // an entry group has written it since its last checkpoint, so a commit must not run one
-  unsigned pins;      // may not be closed: a job in the pool, an active scan
+  unsigned pins;      // the jobs in the thread pool and the active scans that keep the database from being closed
   unsigned lists;     // may be closed but not freed, because maintenance has it in a list
   bool prepared;      // db_prepare_commit() has run, and nothing has been written since
   // The state of the commit policy (commit_policy.h).
@@ -120,29 +120,30 @@ struct db {
   // The connection.
   struct memory_db *in_memory;     // not NULL while the file is not created yet (db_open_in_memory())
   int reserved[DB_DESCRIPTORS];    // descriptors that are held for that file
-  struct cached_statement *cached; // those of db_do()
+  struct cached_statement *cached; // the statements of db_cached()
   sqlite3_stmt *begin, *commit, *set_meta, *get_meta, *page_count, *first_meta;
   const struct db_limits *limits;
   const struct db_owner *owner_ops;
   void *owner;
   void (*stamp)(void *store, struct db *d); // called before each commit of a write; may be NULL
   void *store;
-  struct db *next, *prev;   // all of the store's
-  struct db *newer, *older; // open ones, by last use; the catalog and internal.sqlite are not among them
+  struct db *next, *prev;   // the list of all databases of the store
+  struct db *newer, *older; // the open databases by last use, except the catalog and internal.sqlite
 };
 
-// false: err says what is wrong with the path; `missing` is set instead when the file is not there and create is false,
-// or when it has no meta table (a creation that a crash ended). With create the file and its meta table are made.
+// Opens the database. With `create`, it creates the file and its meta table if necessary. On failure, it also sets
+// `missing` if the file does not exist, or if it has no meta table because a crash has interrupted its creation.
 bool db_open(struct db *d, bool create, struct error *err);
 // Opens a new database in memory and reserves the descriptors for its file. The caller must call db_write() next. The
 // first commit creates the file and replaces the connection, so only the owner may hold statements at that time.
 // Returns false if the process has too few descriptors.
 bool db_open_in_memory(struct db *d, struct memory_pool *pool);
-void db_close(struct db *d, bool checkpoint); // commits; without checkpoint the WAL stays beside the file
-void db_discard(struct db *d); // closes a file that is not needed any more: without what was not committed
-void db_free(struct db *d);    // of a closed one: what it owns, not the struct
+// Commits and closes. Without `checkpoint`, the WAL stays beside the file.
+void db_close(struct db *d, bool checkpoint);
+void db_discard(struct db *d); // Closes a database that is no longer needed, and discards its open transaction.
+void db_free(struct db *d);    // Frees the memory of a closed database, but not the struct.
 
-// Advances `applied` and `partial` to the values that an open file stores. Returns false if these are not further on.
+// Advances `applied` and `partial` to the values that an open file stores. Returns false if neither has advanced.
 bool db_follow_position(struct db *d);
 uint64_t db_newest_entry(const struct db *d); // Returns the last entry of which the file has any change.
 
@@ -154,11 +155,12 @@ void db_write(struct db *d);
 void db_prepare_commit(struct db *d);
 void db_commit(struct db *d); // ends the transaction, if one is open
 bool db_due(const struct db *d, int64_t now_ms);
-// Copies the WAL into the file, as far as it goes; with no transaction open, and no reader outside, that is all of it.
+// Copies as much of the WAL as possible into the file. That is all of it if no transaction is open and no other process
+// is reading.
 void db_checkpoint(struct db *d);
 bool db_wal_past(const struct db *d, size_t limit);
-size_t db_wal_file_bytes(const struct db *d); // of the file as it is on the disk, whatever of it is in use
-// Makes the file of a WAL empty that was copied to its end; one that somebody reads stays as it is. No fsync.
+size_t db_wal_file_bytes(const struct db *d); // Returns the size of the WAL file on disk, including its unused part.
+// Truncates a WAL that has been completely checkpointed, unless it has a reader. Does not sync.
 void db_truncate_wal(struct db *d);
 void db_allow_wal(struct db *d, size_t bytes); // Sets `wal_allowance` of an open database.
 size_t db_wal_limit(const struct db *d);       // Returns the size at which a commit runs a checkpoint itself.
@@ -178,17 +180,18 @@ sqlite3_stmt *db_cached(struct db *d, const char *sql);
 void db_finalize_cached(struct db *d); // Finalizes those statements before the connection is closed.
 // Binds and runs the statement of db_cached(). types: i int64_t, t const char *, k struct key, d const bson_t *.
 void db_do(struct db *d, const char *sql, const char *types, ...);
-bool db_step(struct db *d, sqlite3_stmt *s); // true: a row
-void db_run(struct db *d, sqlite3_stmt *s);  // to its end, then resets it
-// As db_run, for an INSERT: false when the row's key is there already.
+bool db_step(struct db *d, sqlite3_stmt *s); // Returns true if the statement has produced a row.
+void db_run(struct db *d, sqlite3_stmt *s);  // Steps the statement to its end, and resets it.
+// Works like db_run() for an INSERT, but returns false if the row's key already exists.
 bool db_run_unique(struct db *d, sqlite3_stmt *s);
 
-void bind_blob(sqlite3_stmt *s, int n, const void *data, size_t len); // must stay valid until the statement is reset
+// The data must stay valid until the statement is reset.
+void bind_blob(sqlite3_stmt *s, int n, const void *data, size_t len);
 void bind_key(sqlite3_stmt *s, int n, struct key k);
 struct key column_key(sqlite3_stmt *s, int n); // valid until the next step or reset
 
-// Values of the meta table, by name. A missing integer is `otherwise`; a missing blob has data NULL. The blob is valid
-// until the next call.
+// These functions access the values of the meta table by name. A missing integer is returned as `otherwise`, and a
+// missing blob has NULL data. A blob is valid until the next call.
 int64_t db_meta_i64(struct db *d, const char *name, int64_t otherwise);
 struct key db_meta_blob(struct db *d, const char *name);
 void db_meta_set_i64(struct db *d, const char *name, int64_t value);
@@ -203,14 +206,16 @@ const char *db_advice(int code); // Returns what a user can do about an error co
 bool file_no_descriptors(void);
 // Opens the WAL of a database for reading, on any thread. Returns the descriptor, which the caller closes, or -1.
 int file_open_wal(const char *path);
-// fsyncs a file that is not a database (a WAL, a directory) or ends the process. Not there = nothing to do.
+// Syncs a file that is not a database, such as a WAL or a directory. Ignores a missing file, and ends the process after
+// any other error.
 void file_sync(const char *path);
-void file_sync_directory(const char *path); // in which this is
-// What was committed is durable then: SQLite has written all of it when a commit returns (wal_vfs.h), and a WAL's name
-// belongs to its database as long as that is open.
+void file_sync_directory(const char *path); // Syncs the directory that contains `path`.
+// Makes all committed transactions durable. Syncing the WAL by its name is enough, because SQLite has written all
+// frames when a commit returns (wal_vfs.h), and the name stays valid while the database is open.
 void db_sync_wal(struct db *d);
-// Before a checkpoint writes to the file: SQLite fsyncs the WAL then, but a WAL whose name the power takes away is
-// lost, and with it what makes the half-written file whole.
+// Syncs the directory unless that has been done. Call it before a checkpoint writes to the file. SQLite syncs the WAL's
+// content then, but a power loss could still remove the WAL's directory entry, and a half-written file can be repaired
+// only from its WAL.
 void db_sync_names(struct db *d);
 
 #endif

@@ -30,7 +30,8 @@ int room_await(const char *path, int (*attempt)(void *arg), void *arg) {
   int result;
   if (!finds_no_room(attempt, arg, &result)) return result;
   struct sigaction at_once = {.sa_handler = SIG_DFL}, before[2];
-  bool silent = gettid() == getpid(); // the loop hears no signal either
+  // A blocked event loop cannot handle signals either, so SIGTERM and SIGINT get their default action during the wait.
+  bool silent = gettid() == getpid();
   log_error("STORAGE", "The disk is full; a write is waiting for free space", "path:s answersMeanwhile:o", path,
             !silent);
   for (size_t i = 0; silent && i < 2; i++) (void)sigaction(endings[i], &at_once, &before[i]);

@@ -1,9 +1,9 @@
-// A file of a collection: from its first entry to its removal. And the ids file beside it.
+// Manages a collection's range files from their creation to their removal, and also its ids file.
 //
-// What an entry does to a file depends on that file and the entry alone. A file that the disk does not have (the
-// machine lost power before its creation was durable) but the catalog knows is made again, as it was when it was made:
-// the catalog keeps the definitions of that moment, and the log has every entry since, because a snapshot makes all
-// files durable first.
+// The effect of an entry on a file depends only on that file and the entry. If the machine loses power before a new
+// file is durable, the catalog can list a file that the disk lacks. That file is created again in its original state,
+// because the catalog keeps its first definitions. The log still has every later entry, because a snapshot first makes
+// all files durable.
 //
 // For the same reason, a new collection keeps its first file in memory until the first commit, which is due after a
 // second. A collection that is dropped sooner, as in a test suite, never reaches the disk.
@@ -19,7 +19,8 @@
 #include "common/store/internal.h"
 #include "common/store/tables/rebuild.h"
 
-enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, if the limit on descriptors allows it
+// Limits on the forgotten files that stay open, with and without scans. The limit on descriptors can lower them.
+enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 };
 
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name) {
   char text[37];
@@ -70,7 +71,7 @@ struct store_file *file_new(struct collection_core *c, uint32_t id, enum file_st
     (void)snprintf(name, sizeof name, "%u.sqlite", id);
     f->table.db = &f->own_db;
     f->own_db = (struct db){.path = file_path(c->store, c->uuid, name), .owner_ops = &range_ops, .owner = f};
-    f->own_db.applied = created - 1; // until it is there, it has nothing
+    f->own_db.applied = created - 1; // A file that does not exist yet needs every entry from its creation on.
     store_add_db(c->store, &f->own_db);
   }
   const struct store_file *previous = map_put(c->store->files, &id, sizeof id, f);
@@ -100,7 +101,8 @@ static bool is_newer_than_snapshot(const struct store *s, uint64_t created) {
   return created > s->snapshot;
 }
 
-// What to do about a database that the catalog knows and that could not be opened at start. true: it will be made anew.
+// Handles a database that the catalog lists but that could not be opened. Returns true if the replay will create it
+// again.
 static bool can_be_made_anew(struct store *s, struct db *d, uint64_t created, struct error *err) {
   if (!is_newer_than_snapshot(s, created)) {
     if (d->missing) {
@@ -112,7 +114,8 @@ static bool can_be_made_anew(struct store *s, struct db *d, uint64_t created, st
     }
     return false;
   }
-  if (!d->missing && err->code != ERR_UserDataInconsistent) return false; // not damaged: not readable
+  // Keep a file that is only unreadable, and not damaged.
+  if (!d->missing && err->code != ERR_UserDataInconsistent) return false;
   unlink_database(d->path);
   *err = (struct error){0};
   return true;
@@ -122,7 +125,8 @@ static void note_applied(struct store *s, const struct db *d) {
   if (db_newest_entry(d) > s->replay_target) s->replay_target = db_newest_entry(d);
 }
 
-// After an upgrade of a library, or on a copy of another member's file.
+// Rebuilds the indexes whose keys were made by another version of a library, which happens after an upgrade or with a
+// copy of another member's file.
 static void renew_indexes(struct store_file *f) {
   struct db *d = f->table.db;
   if (!table_outdated(&f->table)) return;
@@ -167,7 +171,8 @@ bool file_load(struct store_file *f, const bson_t *definitions, struct error *er
   if (!f->table.prefixed) return load_range(f, err);
   char name[40];
   (void)snprintf(name, sizeof name, "%u.definitions", f->table.file);
-  // Not there: internal.sqlite stands before the entry that makes it, or after one that drops it.
+  // The tables do not exist if internal.sqlite has not reached the entry that creates them, or has passed one that
+  // drops them.
   if (!db_meta_blob(&f->store->internal, name).data) return true;
   if (!table_load(&f->table, err)) return false;
   renew_indexes(f);
@@ -182,7 +187,8 @@ static bool open_db(struct store *s, struct db *d, bool create, struct ids *ids,
   return false;
 }
 
-// applying: an entry cannot be left out. A read is one of nothing, and counted. Returns false.
+// Handles a file that cannot be opened, and returns false. If an entry is being applied, the process ends, because no
+// entry may be skipped. A read finds nothing and is counted for store_all_read().
 static bool cannot_open(struct store *s, struct db *d, bool applying, const struct error *err) {
   if (applying) log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", err);
   log_error("STORAGE", "Failed to open a data file; operations that need it will fail", "error:e", err);
@@ -193,9 +199,10 @@ static bool cannot_open(struct store *s, struct db *d, bool applying, const stru
   return false;
 }
 
-// A transaction that the power cut in two is made again by the replay, page for page; if that completes it in the WAL,
-// the transactions that stood behind it are valid again once the WAL is read anew, which is when the file is opened.
-// They are effects of entries that the log has: the file just stands further on than it did when it was closed.
+// Reloads the file's state if it has advanced since it was closed. This can happen after a power loss has torn a
+// transaction in the WAL. The replay writes the same pages again, and if that completes the torn transaction, the ones
+// behind it become valid again when SQLite next reads the WAL, which it does on opening the file. They are the effects
+// of entries that the log has, so the file is simply at a later index.
 static bool follow_wal(struct store_file *f, struct error *err) {
   if (!db_follow_position(f->table.db)) return true;
   if (!table_load(&f->table, err)) return false;
@@ -255,11 +262,12 @@ bool file_touch(struct store_file *f) {
   return true;
 }
 
-// --- its end ---
+// --- removal from the catalog ---
 
 static void close_forgotten(struct store_file *f) {
   if (f->own_db.in_memory) db_discard(&f->own_db); // its removal may have run already
-  if (f->own_db.sql) db_close(&f->own_db, false);  // with a commit: the catalog that forgot it may not be durable yet
+  // This commits, because the catalog's commit that removes the file may not be durable yet.
+  if (f->own_db.sql) db_close(&f->own_db, false);
   f->store->n_kept -= f->kept_open;
   f->kept_open = false;
   // An idle cursor can refer to the file for minutes, and these rows count against limits that all files share.
@@ -269,10 +277,9 @@ static void close_forgotten(struct store_file *f) {
   }
 }
 
-// Once it is unlinked it cannot be opened again, so it is opened for the scans that stand in it and go on later. One
-// without any stays as it is until it is removed: closing takes a third of a millisecond, and a merge forgets many
-// files while writes wait. Not any number of them: what is past the limit is closed, and its scans end with an error
-// (QueryPlanKilled).
+// Keeps a forgotten file open for the scans that will continue in it, because it cannot be opened after it is unlinked.
+// A file without scans also stays open until its removal, because closing takes a third of a millisecond, and a merge
+// forgets many files while writes wait. Files beyond the limits are closed, and their scans fail with QueryPlanKilled.
 static void keep_open(struct store_file *f) {
   size_t kept = f->store->n_kept, most = f->store->most_open / 2;
   f->kept_open = f->scans ? kept < MAX_KEPT_OPEN && kept < most && file_read(f)
@@ -285,7 +292,7 @@ void file_scan_ends(struct store_file *f) {
   file_unref(f);
 }
 
-// Scans that are in the file go on reading it: it is only unlinked under them. Those of a dropped collection end.
+// Scans that are reading the file continue even after it is unlinked, unless its collection was dropped.
 void file_forget(struct store_file *f, bool dropped) {
   struct store *s = f->store;
   uint32_t id = f->table.file;
@@ -310,8 +317,8 @@ void file_forget(struct store_file *f, bool dropped) {
   if (!f->kept_open) close_forgotten(f);
 }
 
-// Scans that stand in the file go on over its rows, which are those of this moment, and take each document from the
-// heir, where it has the same rid: as it is when it is read, or not at all if it is gone (source.c, scan.c).
+// Scans that are reading the file continue over the rows that it has now. They fetch each document from the heir, where
+// it has the same record id. They thus get its current version, or skip it if it was deleted (source.c, scan.c).
 void file_merged(struct store_file *f, struct store_file *heir) {
   f->heir = file_ref(heir);
   heir->core->relocated = true;
@@ -353,7 +360,7 @@ static bool open_ids(struct collection_core *c, bool applying) {
     must_make_directory(c->store, c->uuid);
   }
   if (!open_db(c->store, d, applying, c->ids, &err)) return cannot_open(c->store, d, applying, &err);
-  (void)db_follow_position(d); // as follow_wal()
+  (void)db_follow_position(d); // see follow_wal()
   store_opened(c->store, d);
   return true;
 }

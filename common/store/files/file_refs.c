@@ -1,4 +1,4 @@
-// A file lives as long as somebody refers to it, also when the catalog has forgotten it.
+// Reference counts of files. A file stays in memory while it is referenced, even if the catalog no longer lists it.
 #include <stdlib.h>
 
 #include "common/store/internal.h"

@@ -4,7 +4,7 @@
 #include "common/store/internal.h"
 
 bool store_freeze(struct operation *op, struct store *s, struct error *err) {
-  (void)store_snapshot(op, s); // fails only with its operation
+  (void)store_snapshot(op, s); // This fails only if the operation is interrupted, which the next line checks.
   if (!op_check(op, err) || !mutex_lock(op, &s->maintenance, err)) return false;
   store_commit_all(s);
   return true;
@@ -14,7 +14,7 @@ void store_thaw(struct store *s) {
   mutex_unlock(&s->maintenance);
 }
 
-// Open for reading; NULL: there is none.
+// Opens a file of the collection for reading. Returns NULL if it does not exist.
 static struct db *database_of(const struct collection *c, uint32_t file) {
   if (c->dropped) return NULL;
   struct collection_core *core = core_of(c);
@@ -40,8 +40,8 @@ struct vacuum {
   int rc;
 };
 
-// One transaction of a second connection, which the loop's own sees as another process's. Record ids are INTEGER
-// PRIMARY KEYs, and so stay.
+// Runs VACUUM as one transaction on a second connection, which the event loop's connection sees like another process.
+// Record ids do not change, because they are an INTEGER PRIMARY KEY.
 static void run_vacuum(void *arg) {
   struct vacuum *v = arg;
   sqlite3 *sql = NULL;
@@ -56,14 +56,15 @@ bool store_compact(struct operation *op, const struct collection *c, uint32_t fi
   struct store *s = c->store;
   struct db *d = database_of(c, file);
   if (!d) return true;
-  int64_t before = d->file_bytes, needed = 2 * (before - store_unused_bytes(c, file)); // SQLite's copy, and the WAL
+  // VACUUM needs space for its temporary copy and for the WAL.
+  int64_t before = d->file_bytes, needed = 2 * (before - store_unused_bytes(c, file));
   if (store_free_bytes(s) < (uint64_t)needed + s->limits.scarce / 2)
     return error_set(err, ERR_OutOfDiskSpace, "%s: compacting it needs %lld more bytes for a while", d->path,
                      (long long)needed);
   struct vacuum v = {.path = d->path};
   d->pins++;
   op_run_in_pool(op, run_vacuum, &v);
-  store_commit_all(s); // readers stood on what was before
+  store_commit_all(s); // End the read transactions, which still see the file from before the VACUUM.
   d->wal_bytes = db_wal_file_bytes(d);
   store_checkpoint(op, s, d);
   db_truncate_wal(d);

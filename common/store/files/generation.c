@@ -1,4 +1,4 @@
-// The generations of a data directory: making one, ending it, removing what does not count any more.
+// Creates and completes the generations of a data directory, and removes the outdated ones.
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -98,7 +98,7 @@ void store_generation_keep(const char *dbpath, uint64_t generation) {
   each_name(dbpath, remove_unless_of, generation);
 }
 
-// --- making ---
+// --- creating ---
 
 bool store_generation_begin(const char *dbpath, uint64_t generation, struct error *err) {
   char *path = store_generation_path(dbpath, generation);
@@ -122,7 +122,7 @@ bool store_generation_admit(const char *dbpath, uint64_t generation, const char 
   return ok;
 }
 
-// --- ending ---
+// --- completing ---
 
 // Makes the copy of another member's catalog this member's own (pairing.h).
 static bool adopt_catalog(const char *path, uint64_t snapshot, uint64_t member, struct error *err) {

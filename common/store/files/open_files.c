@@ -1,8 +1,8 @@
-// The open databases: a bounded number of them.
+// Limits the number of open databases.
 //
-// The catalog and internal.sqlite stay open. Range and ids files are opened when they are used; past the limit the one
-// that was used longest ago is closed, unless a scan stands in it or a job of the pool works on it. The files of the
-// entry that is being applied are closed only if the descriptors run short.
+// The catalog and internal.sqlite stay open. Range files and ids files are opened on demand. Beyond the limit, the
+// least recently used one is closed, unless a scan or a job of the thread pool has pinned it. The files of the entry
+// that is being applied are closed only if descriptors run short.
 #include "common/store/internal.h"
 
 void store_add_db(struct store *s, struct db *d) {
@@ -51,15 +51,15 @@ void store_closed(struct store *s, struct db *d) {
   s->n_open--;
 }
 
-// Closes those that were used longest ago until no more than `most` are open, as far as they can be closed. If
-// `in_entry` is true, that includes the files that earlier changes of the current entry have written.
+// Closes the least recently used databases until at most `most` are open, as far as they can be closed. If `in_entry`
+// is true, that includes the files that earlier changes of the current entry have written.
 static void close_oldest(struct store *s, size_t most, bool in_entry) {
   struct db *d = s->oldest;
   while (s->n_open > most && d) {
     struct db *newer = d->newer;
     if (!d->pins && (!d->entry || (in_entry && d->change < s->change))) {
       if (d->entry) store_suspend_file(d);
-      // Without a checkpoint where there is something to copy, which could take long; store_tick() does that later.
+      // Skip the checkpoint if the WAL has content, because it could take long. store_tick() runs it later.
       db_commit(d);
       db_close(d, d->wal_bytes == 0);
       store_closed(s, d);
@@ -94,7 +94,7 @@ bool store_all_read(const struct store *s, uint64_t since, struct error *err) {
 void store_opened(struct store *s, struct db *d) {
   link_open(s, d);
   s->n_open++;
-  d->pins++; // not the one that is about to be used
+  d->pins++; // keeps this database from being closed, because it is about to be used
   store_trim_open(s);
   d->pins--;
 }

@@ -67,11 +67,11 @@ static struct {
   size_t n_slabs, slabs_cap;
   size_t first_free; // the slabs before this one are full
   struct page *newest, *oldest;
-  size_t pinned, clean, most_clean, most, accesses; // numbers of pages
+  size_t pinned, clean, most_clean, most, accesses; // these are all numbers of pages
   size_t least_clean;                               // the initial value of most_clean
   size_t clean_ceiling;                             // up to which most_clean may grow
   size_t configured;                                // the value of `most` if enough memory is spare
-  size_t reads, replaced;                           // from files; by scans in this period
+  size_t reads, replaced; // the pages read from files, and those that scans have replaced in this period
   size_t idle_periods, evictions;
   struct page *added; // the newest page until it is read or discarded, or NULL
   bool added_by_eviction;
@@ -256,12 +256,12 @@ static int on_count(sqlite3_pcache *handle) {
   return c->own ? standard.xPagecount(c->own) : (int)c->n_pages;
 }
 
-// If `create` is IF_EASY and the result is NULL, SQLite spills a dirty page and calls again with ALWAYS.
 // A scan reads the whole page, beginning at its end. Unless this is inlined, gcc removes the call as having no effect.
 __attribute__((always_inline)) static inline void prefetch_page(const struct page *p) {
   for (ptrdiff_t at = sizeof *p - 1; p && at >= 0; at -= CACHE_LINE) __builtin_prefetch((const uint8_t *)p + at, 0, 2);
 }
 
+// If `create` is IF_EASY and the result is NULL, SQLite spills a dirty page and calls again with ALWAYS.
 static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int create) {
   enum { NEVER, IF_EASY, ALWAYS };
   struct cache *c = cache_of(handle);

@@ -15,7 +15,7 @@
 
 #include "common/store/store.h"
 
-// What the replication log of a directory says at start.
+// A summary of the directory's Raft log at start.
 struct log_summary {
   bool exists;
   uint64_t member;     // 0 if the log is new or of format 1

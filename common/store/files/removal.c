@@ -1,14 +1,14 @@
-// Unlinking files that the catalog has forgotten: only once the commit that forgot them is durable.
+// Unlinks the files that the catalog no longer lists, but only when the commit that removed them is durable.
 //
-// Until then a crash would bring the catalog back that knows them. What was forgotten is a list, in order; a
-// collection's directory comes after its files. Files that no catalog ever knew (it was lost with a crash, and the
-// replay did not bring it back) are removed after replay.
+// Until then, a crash would restore a catalog that lists them. The removals are kept in order, so a collection's
+// directory follows its files. A file can also be in no catalog, if a crash has lost its row and the replay has not
+// restored it. Such files are removed after the replay.
 //
-// Names: a range file's is never used again, so that the pool may unlink it at any time. A collection's UUID is: a
-// shard that is drained and gets a range back has the collection anew, under the same directory and with the same
-// ids.sqlite. So whether those go is decided in the loop's thread, in one step with taking their names away. An ids
-// file that a new life of the collection has taken over stays: its rows name files of the old one, and are purged
-// (ids_purge.c).
+// The name of a range file is never reused, so the thread pool may unlink it at any time. A collection's UUID can be
+// reused: a shard that was drained and gets a range back creates the collection again, with the same directory and the
+// same ids.sqlite. The loop's thread therefore decides whether these are removed, and it renames the ids file in the
+// same step. If the new collection has taken the ids file over, the file stays. Its old rows name files that no longer
+// exist, and they are purged (ids_purge.c).
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,8 +48,8 @@ struct removal *removal_take(struct store *s, uint64_t durable) {
   return taken;
 }
 
-// The database first. What is then left beside it is of no use to anybody: SQLite removes it when it makes the database
-// anew. A database without its WAL could be half of a checkpoint, and look whole.
+// The database is unlinked first. Its other files are then harmless, because SQLite removes them when it creates the
+// database again. A database without its WAL could be half checkpointed and still look intact.
 static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
 enum { N_SUFFIXES = sizeof suffixes / sizeof *suffixes };
 
@@ -71,7 +71,8 @@ void unlink_database(const char *path) {
   }
 }
 
-// Gives an ids file a name of which nobody asks, like that of a temporary copy: the next start removes what has one.
+// Renames an ids file like a temporary copy, so that its name becomes free. The next start removes any file with such a
+// name.
 static void take_name(struct store *s, struct ids *i) {
   char *away = string_new("%s/copying-%llu", s->base, (unsigned long long)++s->copies);
   for (size_t n = 0; n < N_SUFFIXES; n++) {
@@ -84,7 +85,8 @@ static void take_name(struct store *s, struct ids *i) {
   i->db.path = away;
 }
 
-// Whether the collection lives again, or has lived and is forgotten again by an entry that is not durable yet.
+// Returns true if a later collection with this UUID uses the ids file. That collection may itself have been dropped by
+// an entry that is not durable yet.
 static bool has_new_life(struct store *s, const uint8_t uuid[16]) {
   const struct collection_core *c = map_get(s->by_uuid, uuid, 16);
   for (const struct removal *r = s->removals; r; r = r->next)
@@ -111,7 +113,7 @@ void removal_unlink(const struct removal *list) {
 
 void removal_end(struct removal *list) {
   for (const struct removal *r = list; r; r = r->next)
-    if (r->directory) (void)rmdir(r->directory); // not empty: of a new life, or a file of an old one is still in use
+    if (r->directory) (void)rmdir(r->directory); // fails if it is in use again, or still has an old file
   removal_free(list);
 }
 
@@ -136,7 +138,7 @@ static int hex(char c) {
   return at ? (int)(at - digits) : -1;
 }
 
-// The name of a collection's directory: a UUID in lower case.
+// Parses the name of a collection's directory, which is a UUID in lower case.
 static bool parse_uuid(const char *text, uint8_t uuid[16]) {
   if (strlen(text) != 36) return false;
   size_t n = 0;
@@ -153,7 +155,8 @@ static bool parse_uuid(const char *text, uint8_t uuid[16]) {
   return n == 16;
 }
 
-// "<file id>.sqlite" (the id), or "ids.sqlite" (0). Also with -wal, -shm or -journal behind it.
+// Parses "<file id>.sqlite" or "ids.sqlite", which gets the id 0. The name may also end with -wal, -shm or -journal,
+// and *database is then false.
 static bool parse_file(const char *name, uint32_t *id, bool *database) {
   char *rest;
   if (strncmp(name, "ids", 3) == 0) {

@@ -41,9 +41,9 @@ void store_commit_internal(struct store *s) {
 
 // --- fsync ---
 
-enum { WAIT_MS = 10000 }; // for a descriptor
+enum { WAIT_MS = 10000 }; // the longest wait for a free descriptor
 
-// A database is opened by nothing but SQLite, since closing another descriptor of it would drop SQLite's locks.
+// Syncs a database through SQLite, because closing another descriptor of the file would release SQLite's locks.
 static int try_sync_database(const char *path) {
   sqlite3 *sql = NULL;
   sqlite3_file *file = NULL;
@@ -59,10 +59,10 @@ static void sync_database(const char *path) {
   if (!sync_files) return;
   int rc = try_sync_database(path);
   for (int ms = 0; (rc & 0xff) == SQLITE_CANTOPEN && file_no_descriptors() && ms < WAIT_MS; ms += 10) {
-    (void)usleep(10000); // as file_sync()
+    (void)usleep(10000); // see file_sync()
     rc = try_sync_database(path);
   }
-  if (rc == SQLITE_OK || access(path, F_OK) != 0) return; // or it was dropped meanwhile
+  if (rc == SQLITE_OK || access(path, F_OK) != 0) return; // A file that was dropped meanwhile needs no sync.
   log_fatal("STORAGE", "fsync failed; exiting", "path:s code:d error:s advice:s", path, rc, sqlite3_errstr(rc),
             "check the device and start again, nothing acknowledged is lost");
 }
@@ -102,7 +102,7 @@ static bool add_directory(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-// The directories in which files were made, and above all the one they are in.
+// Adds the directories in which files were created, and also the data directory that contains them.
 void sync_add_directories(struct store *s, struct sync_job *j) {
   map_each(s->by_uuid, add_directory, j);
   add_path(&j->files, s->dbpath, "");
@@ -110,7 +110,7 @@ void sync_add_directories(struct store *s, struct sync_job *j) {
 
 void sync_add_wal(struct db *d, struct sync_job *j) {
   if (!d->unsynced) return;
-  d->unsynced = false; // what is committed while the pool is at it counts anew
+  d->unsynced = false; // A commit during the sync sets the flag again.
   add_path(&j->files, d->path, "-wal");
   if (!d->named) add_path(&j->names, d->path, "");
 }

@@ -25,9 +25,9 @@ struct wal_file {
   unsigned char *waiting; // appended frames that are not written yet; NULL = none
   int n_waiting;          // their bytes
   bool lacks_page;        // the last of them has only its header so far
-  sqlite3_int64 at;       // their place
-  sqlite3_int64 end;      // what this connection has written since the log last began ends here
-  sqlite3_file *real;     // behind this struct, in the same memory
+  sqlite3_int64 at;       // their offset in the file
+  sqlite3_int64 end;      // the end of the data that this connection has written since the WAL last restarted
+  sqlite3_file *real;     // the lower VFS's file, which follows this struct in the same allocation
 };
 
 static struct wal_file *wal_of(sqlite3_file *file) {
@@ -35,7 +35,7 @@ static struct wal_file *wal_of(sqlite3_file *file) {
 }
 
 static int write_through(struct wal_file *w, const void *data, int n, sqlite3_int64 at) {
-  if (!at) w->end = 0; // the log's own header: it begins anew
+  if (!at) w->end = 0; // Writing the WAL's own header means that the WAL restarts.
   if (at + n > w->end) w->end = at + n;
   return w->real->pMethods->xWrite(w->real, data, n, at);
 }
@@ -79,9 +79,10 @@ static int wal_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 
   }
   int rc = write_waiting(w);
   if (rc != SQLITE_OK) return rc;
-  // Only the header of a frame that is appended has its page coming. One within what is there already comes alone: when
-  // a page was written before the end of its transaction and changed again, SQLite ends the commit by writing the
-  // checksums of the frames from there on anew. Those it counts as written, and nothing else may follow them.
+  // Only the header of an appended frame is followed by its page. SQLite also rewrites headers alone: if a page was
+  // spilled and then changed again in the same transaction, the commit ends by rewriting the checksums of the frames
+  // from there on. SQLite regards these headers as written, and no further call may follow that would flush them, so
+  // they must not be buffered.
   if (n != FRAME_HEADER || at < WAL_HEADER || at < w->end) return write_through(w, data, n, at);
   w->waiting = malloc(BUFFER_BYTES);
   if (!w->waiting) return write_through(w, data, n, at);
@@ -152,7 +153,7 @@ static int wal_device(sqlite3_file *file) {
 }
 
 static const sqlite3_io_methods methods = {
-    .iVersion = 1, // no shared memory, no mapping: SQLite wants these of the database file only
+    .iVersion = 1, // SQLite needs shared memory and mappings only for the database file
     .xClose = wal_close,
     .xRead = wal_read,
     .xWrite = wal_write,
@@ -167,9 +168,10 @@ static const sqlite3_io_methods methods = {
     .xDeviceCharacteristics = wal_device,
 };
 
-// --- waiting for room ---
+// --- waiting for disk space ---
 
-// Behind every file of the lower VFS, as its methods: its own, but for those that take room.
+// This struct follows every file of the lower VFS and supplies its methods. They are the file's original ones, except
+// that those that need disk space wait for it.
 struct patience {
   sqlite3_io_methods methods; // must be first
   const sqlite3_io_methods *own;
@@ -297,7 +299,7 @@ static void add_read_ahead(sqlite3_io_methods *m) {
 // --- the VFS ---
 
 struct wal_vfs {
-  sqlite3_vfs vfs; // a copy of `lower` but for what follows; must be first
+  sqlite3_vfs vfs; // a copy of `lower` with another name, file size and xOpen; must be first
   sqlite3_vfs *lower;
   bool reads_ahead;
 };

@@ -1,19 +1,19 @@
-// A SQLite VFS that writes many frames of a write-ahead log with one system call, and waits for room (disk_space.h).
+// A SQLite VFS that writes many frames of a WAL with one system call, and waits if the disk is full (disk_space.h).
 //
-// SQLite writes each frame as a header of 24 bytes and a page, two pwrite() that follow each other; with a random index
-// a document is a page or more, so that these calls are a good part of a shard's time in an insertMany. Here appended
-// frames wait in a buffer until it is full or a frame ends the transaction.
+// SQLite writes each frame with two calls of pwrite(), one for a header of 24 bytes and one for the page. If an index
+// has random keys, each document dirties at least one page, so these calls take much of a shard's time in an
+// insertMany. This VFS buffers appended frames until the buffer is full or a frame ends the transaction.
 //
-// Invariant: when SQLite's call that commits returns, all that it wrote is in the file as everybody else sees it: a
-// kill loses nothing of it, and an fsync through another descriptor covers it. Headers that SQLite writes without a
-// page do not wait, and whatever else is done with the file writes the waiting frames first.
+// Invariant: when a commit returns, all of its frames have been written to the file. Killing the process then loses
+// nothing, and an fsync through another descriptor covers them. A header that SQLite writes without a page is not
+// buffered, and any other access to the file's content first writes the buffered frames.
 #ifndef SHARDLET_STORE_WAL_VFS_H
 #define SHARDLET_STORE_WAL_VFS_H
 
 #include <stddef.h>
 
-// Its name for sqlite3_open_v2(); registered at the first call, over the VFS that is the default then. NULL (SQLite's
-// default) when there is no memory for it.
+// Returns the name of the VFS for sqlite3_open_v2(). The first call registers it on top of the current default VFS.
+// Returns NULL, which selects SQLite's default, if there is no memory.
 const char *wal_vfs(void);
 // Returns a variant for the connections that share the page cache, which only the event loop's thread uses. It also reads
 // ahead for scans (read_ahead.h), and reports each read to the cache.

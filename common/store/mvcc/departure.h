@@ -15,7 +15,7 @@ struct collection_core;
 struct store;
 struct store_file;
 
-struct departures { // of one collection; all times are those of `depart` changes
+struct departures { // the state of one collection; all times come from `depart` changes
   uint64_t entry;   // the last log entry with such a change
   uint64_t left_at; // the time in that change
   size_t bytes;     // the size of the history of that range so far

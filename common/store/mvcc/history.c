@@ -1,4 +1,5 @@
-// A list of segments that records are added to; the oldest segment goes, and its memory becomes the newest.
+// The history is a list of segments to which records are appended. When it is full, the oldest segment is discarded,
+// and its memory is reused for the newest.
 #include "common/store/mvcc/history.h"
 
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 #include "common/base/tunables.h"
 
 enum { SEGMENT = 1 << 20, MIN_SEGMENTS = 32, NEEDED_FACTOR = 4, MARKS = 128, MARK_BYTES = SEGMENT / MARKS };
-enum { INDEX_BYTES_OF_RECORD = 128 }; // in a shared part, without any keys
+enum { INDEX_BYTES_OF_RECORD = 128 }; // the memory for indexing a record in a shared part, without any keys
 
 // A position at which a reader can start. A view of a recent time would otherwise examine a whole segment.
 struct history_mark {
@@ -20,7 +21,7 @@ struct history_mark {
 
 struct history_segment {
   size_t used, cap, records;
-  uint64_t last_ts; // the highest of its records
+  uint64_t last_ts; // the highest time of its records
   size_t n_marks;
   struct history_mark marks[MARKS];
   alignas(8) uint8_t data[];
@@ -45,7 +46,7 @@ void history_begin(struct history *h, uint64_t since) {
   h->on = true;
 }
 
-static bool is_needed(const struct history *h) { // the oldest segment
+static bool is_needed(const struct history *h) { // Returns true if a reader still needs the oldest segment.
   for (const struct history_reader *r = h->readers; r; r = r->next)
     if (!r->lost && r->from.segment <= h->first) return true;
   return false;
@@ -129,7 +130,8 @@ static size_t start_after(const struct history_segment *s, uint64_t ts) {
   return n ? s->marks[n - 1].at : 0;
 }
 
-// Times only grow from segment to segment, but for those of transactions that were prepared: all newer ones count.
+// Times ascend from segment to segment, except for the commits of prepared transactions. A reader therefore starts in
+// the first segment with a later record, and it must examine all following ones.
 struct history_place history_place_after(const struct history *h, uint64_t ts) {
   for (size_t i = 0; i < h->n; i++)
     if (h->list[i]->last_ts > ts)
@@ -164,7 +166,7 @@ const struct old_version *history_next(const struct history *h, struct history_p
       at->at += record_size(o);
       return o;
     }
-    if (at->segment + 1 == h->first + h->n) break; // more may be added to it
+    if (at->segment + 1 == h->first + h->n) break; // Stay in the newest segment, because it may receive more records.
     *at = (struct history_place){.segment = at->segment + 1};
   }
   return NULL;

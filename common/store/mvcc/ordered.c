@@ -12,7 +12,8 @@ struct node {
 struct ordered {
   struct arena *arena;
   uint64_t random;
-  const struct node *found; // by the last forward search, because a scan asks for its successor next; NULL = none
+  // The result of the last forward search, or NULL; a scan usually asks for its successor next.
+  const struct node *found;
   struct node *first[LEVELS];
 };
 
@@ -22,7 +23,7 @@ struct ordered *ordered_new(struct arena *a) {
   return o;
 }
 
-static int height_of_next(struct ordered *o) { // one in four has another level
+static int height_of_next(struct ordered *o) { // Each further level has a probability of one in four.
   int height = 1;
   for (uint64_t bits = splitmix64(&o->random); height < LEVELS && !(bits & 3); bits >>= 2) height++;
   return height;
@@ -33,7 +34,7 @@ int ordered_compare(const struct ordered_row *row, struct key key, int64_t rid) 
   return order ? order : (row->rid > rid) - (row->rid < rid);
 }
 
-// links[i]: where level i goes on at the place. Returns the last node before it, NULL = none.
+// Returns the last node before (key, rid), or NULL. Sets links[i] to the link of level i that leads past that position.
 static const struct node *descend(const struct ordered *o, struct key key, int64_t rid, struct node *const **links) {
   const struct node *before = NULL;
   for (int level = LEVELS - 1; level >= 0; level--) {

@@ -1,4 +1,4 @@
-// A sorted set of (key, rid) in memory, each with a value: what a view has instead of rows of an index. A skip list.
+// A skip list of (key, rid) pairs with values. A view uses it in place of the rows of an index.
 #ifndef SHARDLET_STORE_ORDERED_H
 #define SHARDLET_STORE_ORDERED_H
 
@@ -21,7 +21,8 @@ int ordered_compare(const struct ordered_row *row, struct key key, int64_t rid);
 void ordered_put(struct ordered *o, struct key key, int64_t rid, const void *value);
 // Removes the row if it exists. Its memory stays in the arena.
 void ordered_remove(struct ordered *o, struct key key, int64_t rid);
-// The first row at or after (key, rid), or, backward, the last one at or before it. NULL = none.
+// Returns the first row at or after (key, rid), or with `backward` the last row at or before it. Returns NULL if there
+// is none.
 const struct ordered_row *ordered_find(struct ordered *o, struct key key, int64_t rid, bool backward);
 
 #endif

@@ -18,10 +18,10 @@ struct passed {                  // a version that had ended when the horizon re
 struct shared {
   struct view_collection part;
   struct history *history;
-  size_t counted_bytes;           // in history->index_bytes
+  size_t counted_bytes;           // the part's contribution to history->index_bytes
   uint64_t base;                  // the earliest time that it serves
   uint64_t built_at;              // the store's time when it was created
-  int kept_trims;                 // that it survives even without a view
+  int kept_trims;                 // the number of further trims that the part survives even without a view
   const struct version **waiting; // a heap of the versions that begin after the horizon
   size_t n_waiting, cap_waiting;
   struct passed *passed;

@@ -1,4 +1,5 @@
-// A view's versions. Of several records of a document the first one after the view's time has what it was then.
+// The versions of a view. If the history has several records of a document, the first one after the view's time has the
+// version that the view must show.
 #include "common/store/mvcc/view.h"
 
 #include <string.h>

@@ -12,9 +12,9 @@ struct version {
   int64_t rid;
   const struct version *replaced; // the document's previous version in this part, or NULL
   uint64_t until;                 // the time of the change that ended a shared version
-  const struct version *jump;     // of a shared one: a version further back, for a search in logarithmic time
-  uint32_t file;                  // of an own one, as of its writing
-  uint32_t depth : 31;            // of a shared one: the number of its predecessors
+  const struct version *jump;     // for a shared version, an earlier version, which allows a search in logarithmic time
+  uint32_t file;                  // for an own write, the document's file at the time of the write
+  uint32_t depth : 31;            // for a shared version, the number of its predecessors
   bool own : 1;
 };
 
@@ -23,7 +23,7 @@ static inline bool version_holds_at(const struct version *x, uint64_t time) {
   return x->until > time && (!x->replaced || x->replaced->until <= time);
 }
 
-struct view_index { // the versions' rows in an index, or in order of insertion; made when something asks for them
+struct view_index { // The rows of a part's versions in one index, or in the order of insertion. It is built on demand.
   struct view_index *next;
   uint32_t id;
   bool by_rid; // in order of insertion
@@ -33,7 +33,7 @@ struct view_index { // the versions' rows in an index, or in order of insertion;
   uint64_t failed_until; // a view before this time may need a version that has no keys in the index
   struct ordered *rows;
   struct ordered *retired; // the rows that only the views before the part's horizon can need
-  size_t done;             // versions that it has
+  size_t done;             // the number of the part's versions that have been added
   struct view_collection *part;
   bool unfinished; // its versions were too much work for one step or took too much memory; view_work() continues
 };
@@ -44,11 +44,11 @@ struct view_collection {
   uint32_t number;
   bool shared;
   uint64_t horizon; // the latest time at which a shared part has been read; otherwise 0
-  uint64_t stamp;   // changes when a row may have come or gone, and is unique in the store
+  uint64_t stamp;   // changes whenever a row may have been added or removed, and is unique in the store
   struct history_place seen;
   struct version **newest; // a hash table of each document's newest version, by its rid
   size_t n_documents, n_slots;
-  const struct version **versions; // those that a view has needed, as they came
+  const struct version **versions; // the admitted versions, in the order of their admission
   size_t n, cap;
   struct view_index *indexes;
 };
@@ -73,8 +73,8 @@ struct view {
   } awaited; // the unfinished index that view_work() completes
 };
 
-// Returns the view's part for a collection, with all that was applied. Returns NULL if the collection has no history, or
-// if the view is lost. A shared part stays valid only until a yield or the use of another view.
+// Returns the view's part for a collection, after adding all applied changes. Returns NULL if the collection has no
+// history, or if the view is lost. A shared part stays valid only until a yield or the use of another view.
 struct view_collection *view_part(struct view *v, const struct collection *c);
 struct view_collection *view_part_by_number(struct view *v, uint32_t number);
 // Makes `x` the newest version of its document.
@@ -99,6 +99,7 @@ const struct ordered_row *view_row_find(const struct view *v, struct view_index 
                                         bool backward);
 // Returns the view's version of the row's document if that version has the row's key, and NULL otherwise.
 const struct version *view_row_version(const struct view *v, struct view_index *x, const struct ordered_row *row);
-bool view_lost(struct view *v, struct error *err); // err SnapshotTooOld
+// Returns true, and sets SnapshotTooOld, if the view has lost its history.
+bool view_lost(struct view *v, struct error *err);
 
 #endif

@@ -114,7 +114,8 @@ static struct view_index *unfinished_index(struct view *v, uint32_t collection, 
   return x && x->unfinished ? x : NULL;
 }
 
-// The parts may be full of versions that nobody needs any more, so the history is spared the first time.
+// Discards the shared parts. The first time, the history is kept, because the parts may just be full of versions that
+// no view needs any more.
 static void make_room(struct view *v) {
   shared_parts_free(v->store);
   if (v->has_discarded) history_halve(&v->store->history);

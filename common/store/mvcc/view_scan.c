@@ -1,31 +1,32 @@
-// A scan through a view: two sorted streams, the rows of the files without those whose document has a version, and the
-// versions' rows. Its place is (key, rid), so that no wait, and no change meanwhile, loses or doubles a row.
+// A scan through a view merges two sorted streams. One has the rows of the files, except for the documents that have a
+// version in the view, and the other has the rows of these versions. The scan's position is (key, rid), so it neither
+// misses nor repeats a row if the data changes during a yield.
 #include "common/bson/doc.h"
 #include "common/query/match/bounds_checker.h"
 #include "common/store/mvcc/view_internal.h"
 
-enum { MOST_SKIPPED = 64 }; // rows of other times in one call, so that the caller can yield
+enum { MOST_SKIPPED = 64 }; // one call skips at most this many rows of other times, so that the caller can yield
 
 struct view_scan {
   struct view *view;
   struct collection *collection;
   struct scan *scan;
-  const struct index *index; // of the collection that is held; NULL: in order of insertion
+  const struct index *index; // an index of `collection`; NULL = the order of insertion
   const struct key_range *ranges;
   size_t n_ranges;
   const struct sieve *sieve;
   bool backward, ended, peeked;
-  struct scan_row row; // of the files, when peeked: not given yet; its key is in row_key
+  struct scan_row row; // if `peeked` is set, the next row of the files, whose key is in row_key
   struct buf row_key;
-  struct buf at_key; // the last row that was given or skipped
+  struct buf at_key; // the last row that was returned or skipped
   int64_t at_rid;
   bool began;
   const struct ordered_row *next; // the next row of the versions, which may belong to another time
-  uint64_t stamp, shown;          // of the part and the view when `next` was found; the stamp 0 = not found yet
+  uint64_t stamp, shown;          // the part's stamp and the view's time when `next` was found; stamp 0 = not found yet
   bool gave_version;              // the last row was a version's, and `doc` has its document
   bson_t doc;
   struct buf doc_bytes;  // a shared version is copied, because the history may discard it
-  struct map *documents; // with arrays in the index: those that were given
+  struct map *documents; // for a multikey index, the documents that have been returned
   bool closed;
 };
 
@@ -97,8 +98,8 @@ static int compare(const struct view_scan *s, struct key a, int64_t a_rid, struc
 
 // --- the versions' rows ---
 
-// Whether the key is in one of the ranges. If not, *key and *rid become the place where the next one begins, or
-// *rid 0: there is none.
+// Returns true if the key is in one of the ranges. Otherwise it sets *key and *rid to the start of the next range, or
+// sets *rid to 0 if there is none.
 static bool in_ranges(const struct view_scan *s, struct key *key, int64_t *rid) {
   if (!s->n_ranges) return true;
   size_t low = 0, high = s->n_ranges; // the first range that does not end at or before the key
@@ -115,7 +116,7 @@ static bool in_ranges(const struct view_scan *s, struct key *key, int64_t *rid) 
   if (!s->backward && low < s->n_ranges)
     *key = s->ranges[low].low;
   else if (s->backward && low)
-    *key = s->ranges[low - 1].high; // no row has this rid: what is found is before it
+    *key = s->ranges[low - 1].high; // *rid is below all record ids, so the search finds a lower key
   else
     *rid = 0;
   return false;
@@ -159,7 +160,7 @@ static bool follow_versions(struct view_scan *s, struct view_index *x, struct er
   return true;
 }
 
-// --- both together ---
+// --- merging the two streams ---
 
 // Reads the next row of the files, unless one is waiting.
 static bool peek(struct view_scan *s, struct error *err) {
@@ -188,7 +189,7 @@ static void give(struct view_scan *s, struct scan_row *row) {
   if (s->documents && !row->sifted) (void)map_put(s->documents, &row->rid, sizeof row->rid, s);
 }
 
-// Gives the row s->next if it belongs to the view, and advances in either case.
+// Returns true, and fills in the row, if s->next belongs to the view. Advances in either case.
 static bool take_version(struct view_scan *s, struct view_index *x, struct scan_row *row) {
   const struct ordered_row *at = s->next;
   const struct version *version = view_row_version(s->view, x, at);
@@ -196,7 +197,7 @@ static bool take_version(struct view_scan *s, struct view_index *x, struct scan_
   if (!version || was_given(s, at->rid)) return false;
   // The stored row with the same key must go now, because it would count again if the view outlived its history.
   if (s->peeked && s->row.rid == at->rid && key_compare(s->row.key, at->key) == 0) s->peeked = false;
-  s->row.traits = NULL; // it is given later, when they may be gone
+  s->row.traits = NULL; // The waiting stored row is returned later, when its traits may no longer be valid.
   (void)version_document(s->view, version, &s->doc);
   if (x->part->shared) {
     buf_set(&s->doc_bytes, version->data, s->doc.len);
@@ -206,7 +207,7 @@ static bool take_version(struct view_scan *s, struct view_index *x, struct scan_
   return true;
 }
 
-// Gives the waiting row of the files if its document has no version, and advances in either case.
+// Returns true, and fills in the row, if the waiting stored row's document has no version. Advances in either case.
 static bool take_stored(struct view_scan *s, const struct view_collection *p, struct scan_row *row) {
   s->peeked = false;
   if (view_version(s->view, p, s->row.rid) || was_given(s, s->row.rid)) return false;

@@ -1,4 +1,4 @@
-// Finding single documents: by _id, by place, by a unique key.
+// Finds single documents by their _id, by their file and record id, or by a unique key.
 #include <string.h>
 
 #include "common/base/memory.h"
@@ -22,14 +22,14 @@ static bool fetch(struct store_file *f, struct arena *a, int64_t rid, const bson
 static bool find_in(struct store_file *f, uint32_t index_id, struct key key, uint32_t *file, int64_t *rid) {
   struct table_index *i = table_index(&f->table, index_id);
   if (!i || !file_read(f)) return false;
-  // New _ids are mostly above all others.
+  // A new _id is usually above all existing ones, and then no lookup is needed.
   if (index_id == 0 && !index_may_have(&f->table, i, key)) return false;
   if (!index_get(&f->table, i, key, rid)) return false;
   *file = f->table.file;
   return true;
 }
 
-// Through the ids file: the first row that is true.
+// Looks the key up in the ids file, and returns the first row that is not stale.
 static bool find_in_ids(struct collection_core *c, struct key key, uint32_t *file, int64_t *rid) {
   if (!ids_read(c) || !ids_may_have(c->ids, key)) return false;
   sqlite3_stmt *s = ids_cursor(c->ids, IDS_FIND);
@@ -48,7 +48,7 @@ static bool find_in_ids(struct collection_core *c, struct key key, uint32_t *fil
   return found;
 }
 
-// The only file in which a document with this _id can be, where there is only one; else NULL.
+// Returns the only file that can have a document with this _id, or NULL if there may be several.
 static struct store_file *file_of_id(const struct collection_core *c, const bson_value_t *id, struct key key) {
   if (c->n_files == 1) return c->files[0];
   bson_iter_t it;
@@ -79,7 +79,7 @@ bool store_find_id(struct collection *c, struct arena *a, const bson_value_t *id
   struct collection_core *core = core_of(c);
   uint32_t in;
   int64_t at;
-  // Under a collation an equal _id may be in another file than this one's place.
+  // Under a collation, an equal _id may be in another file than the one to which this value maps.
   if (!find_id_key(core, collection_collation(c) ? NULL : id, (struct key){encoded.data, encoded.len}, &in, &at))
     return false;
   if (file) *file = in;
@@ -112,7 +112,8 @@ int32_t store_next_slice(struct collection *c, uint32_t file, struct key min, st
   return n;
 }
 
-// A unique index of a sharded collection begins with the shard key, so that a key's interval says which file it is in.
+// Returns true if the index's keys begin with the encoded shard key, as in most unique indexes of a sharded collection.
+// The interval of such a key determines its file.
 static bool begins_with_shard_key(const struct collection_core *c, const struct index_form *form) {
   const bson_t *pattern = form->pattern;
   bson_iter_t p, k;

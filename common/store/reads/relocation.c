@@ -18,7 +18,7 @@ struct follower {
   struct scan *scan;
   struct id_set hidden; // documents that were returned already, or that are in `due`
   struct map *by_rid;   // the members of `due`; NULL until there is one
-  struct due **due;     // documents to return that no source gives; the next one is last
+  struct due **due;     // the documents that no source will return; the next one is at the end
   size_t n_due, cap_due;
   bool unsorted;
   struct due *taken; // the row that was taken from `due` last

@@ -7,8 +7,8 @@
 // - Otherwise it also skips the new row, and keeps the document in a list. An unordered scan returns that list after its
 //   last file, and an ordered scan merges it with its files.
 //
-// After a merge of files, a scan goes on over their old rows. An ordered scan therefore also lists the unread documents
-// that change in the heir, because their keys may have changed.
+// After a merge of files, a scan continues over their old rows. An ordered scan therefore also lists the unread
+// documents that change in the merged file, because their keys may have changed.
 #ifndef SHARDLET_STORE_RELOCATION_H
 #define SHARDLET_STORE_RELOCATION_H
 
@@ -27,13 +27,14 @@ bool store_follow_rid(struct collection *c, struct arena *a, uint32_t *file, int
 
 // --- for the store ---
 
-// Tells the open scans that the document is about to leave the file. All scans must be saved.
+// Notifies the open scans that the document is about to leave the file. All scans must be saved.
 void relocation_begins(struct store_file *from, int64_t rid);
-// Tells them that the document has been stored in the file, or changed there.
+// Notifies them that the document has been stored in the file, or changed there.
 void relocation_stored(struct store_file *in, int64_t rid);
 bool relocation_hides(const struct scan *s, int64_t rid); // whether the scan must skip the document's rows
-// Takes a row that is due before the one on which `next` stands, which is then read again. `next` is NULL at the end.
+// Returns true, and fills in the row, if a relocated document is due before the current row of `next`. That row is then
+// read again later. `next` is NULL if the sources have ended.
 bool relocation_next(struct scan *s, struct source *next, struct scan_row *row);
-void relocation_end(struct scan *s); // is called when the scan is closed
+void relocation_end(struct scan *s); // Call it when the scan is closed.
 
 #endif

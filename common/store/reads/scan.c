@@ -1,4 +1,4 @@
-// Scans: their sources one after the other, or merged by order.
+// Scans, which read their sources one after another or merge them in order.
 #include "common/store/reads/scan.h"
 
 #include "common/store/reads/scan_tail.h"
@@ -9,7 +9,7 @@
 #include "common/store/reads/scan_count.h"
 #include "common/store/reads/source.h"
 
-// --- making one ---
+// --- opening ---
 
 static struct key keep(struct arena *a, struct key k) {
   return (struct key){.data = arena_memdup(a, k.data ? k.data : (const uint8_t *)"", k.len), .len = k.len};
@@ -70,7 +70,7 @@ struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_
   return s;
 }
 
-// --- being active ---
+// --- saving and closing ---
 
 void scans_save_all(struct store *s) {
   while (s->active) scan_save(s->active);
@@ -157,7 +157,8 @@ bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
     return error_set(err, ERR_QueryPlanKilled, "collection dropped: %s was dropped while it was read",
                      s->collection->ns);
   struct source *from = NULL;
-  uint64_t before = s->unread ? s->store->unread - 1 : s->store->unread; // also of the last row's document
+  // This step must also fail if the previous row's document could not be read.
+  uint64_t before = s->unread ? s->store->unread - 1 : s->store->unread;
   enum step got;
   do {
     got = s->by_order ? next_merged(s, &from, err) : next_in_turn(s, &from, err);
@@ -176,7 +177,8 @@ bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
 
 void scan_skip(struct scan *s, struct key to) {
   if (!s->indexed) return;
-  // Merged sources that stand on rows before that key come to the top one after the other, and are skipped there.
+  // In a merge, only the first source skips. Each other source that is before the key comes to the top later, and skips
+  // then.
   if (!s->by_order && s->at < s->n_sources)
     source_skip(&s->sources[s->at], to);
   else if (s->by_order && s->heap_ready && s->n_heap)
@@ -227,7 +229,7 @@ void scan_every_key(struct scan *s) {
 // --- documents ---
 
 const bson_t *scan_document(struct scan *s, const struct scan_row *row) {
-  const struct source *from = NULL; // of the row, if nothing has happened since
+  const struct source *from = NULL; // the source of the row, unless the scan has moved since
   if (s->by_order) {
     if (s->n_heap) from = s->heap[0];
   } else if (s->at < s->n_sources) {
@@ -236,7 +238,7 @@ const bson_t *scan_document(struct scan *s, const struct scan_row *row) {
   struct key bytes;
   if (from && !s->indexed && !s->fields && from->stmt && from->rid == row->rid && !from->file->heir &&
       from->file_id == row->file) {
-    bytes = column_document(from->file->table.db, from->stmt); // the very row the source stands on
+    bytes = column_document(from->file->table.db, from->stmt); // the source is still on this row, so no fetch is needed
   } else {
     struct store_file *f = scan_file(s, row->file);
     if (!f || !scan_fetch(s, f, row->rid)) return NULL;

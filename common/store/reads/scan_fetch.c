@@ -1,4 +1,4 @@
-// The files that a scan may read, and the document that it has at hand.
+// Determines the files that a scan may read, and fetches its current document.
 #include "common/store/reads/source.h"
 
 #include "common/bson/field_subset.h"

@@ -43,7 +43,7 @@ static const struct key_range *range_of(const struct source *s) {
   return &scan->ranges[scan->backward ? scan->n_ranges - 1 - s->range : s->range];
 }
 
-// Where reading begins in the range: at its edge, or behind the place that was kept.
+// Gets the position after which reading begins, which is the saved position or the edge of the range.
 static void start_of(const struct source *s, struct key *key, uint32_t *file, int64_t *rid) {
   const struct key_range *r = range_of(s);
   if (s->placed) {
@@ -52,7 +52,8 @@ static void start_of(const struct source *s, struct key *key, uint32_t *file, in
     *rid = s->at_rid;
     return;
   }
-  // File ids and rids begin at 1, so (low, 0, 0) is before low's rows, and (high, 0, 0) is behind those below high.
+  // File ids and record ids begin at 1. So (low, 0, 0) precedes all rows with the key `low`, and (high, 0, 0) follows
+  // all rows below `high`.
   *key = !s->scan->backward ? r->low : r->high.len ? r->high : KEY_ABOVE_ALL;
   *file = 0;
   *rid = 0;
@@ -140,8 +141,8 @@ static bool read_row(struct source *s) {
   return true;
 }
 
-// Whether another source of the scan gives the document: a file with an _id index of its own, and its rows as of when
-// it was merged into `f`, goes on giving them.
+// Returns true if another source of the scan returns the document. A file with its own _id index that was merged into
+// `f` keeps returning the rows that it had at the time of the merge.
 static bool given_elsewhere(const struct scan *scan, const struct store_file *f, int64_t rid) {
   for (size_t i = 0; i < scan->n_sources; i++) {
     struct store_file *own = scan->sources[i].file;
@@ -155,8 +156,9 @@ static bool given_elsewhere(const struct scan *scan, const struct store_file *f,
   return false;
 }
 
-// A row of the ids file counts when the document is there, in a file that may be read. A merge gives each document a
-// second row, with another file; rids are unique, so the second one is known by its rid.
+// Returns true if the current row of the ids file names an existing document in a file that the scan may read. A merge
+// gives each document a second row with another file. Record ids are unique, so the repeated record id identifies that
+// row.
 static bool wanted_id(struct source *s) {
   struct scan *scan = s->scan;
   struct store_file *f = s->rid == s->given ? NULL : scan_file(scan, s->file_id);
@@ -165,13 +167,14 @@ static bool wanted_id(struct source *s) {
   return true;
 }
 
-// Whether the row counts; one of a multikey index only when its document was not given before.
+// Returns true if the scan should return the current row. A row of a multikey index is skipped if its document has been
+// returned before.
 static bool wanted(struct source *s) {
   struct scan *scan = s->scan;
   if (!s->file) return wanted_id(s);
   if (!scan->indexed) return true;
   const struct table_index *i = table_index(&s->file->table, scan->index_id);
-  s->traits = i && !s->file->heir ? &i->traits : NULL; // the rows of a merged file are no longer kept up
+  s->traits = i && !s->file->heir ? &i->traits : NULL; // The traits of a merged file are no longer updated.
   s->sifted = scan->sieve && !sieve_passes(scan->sieve, s->key, scan->backward, &s->leap);
   return s->sifted || !i || !i->multikey || scan->every_key || id_set_add(&s->seen, s->rid);
 }
@@ -203,7 +206,8 @@ enum step source_next(struct source *s, struct error *err) {
   return STEP_END;
 }
 
-// The ids file: its document may have another row by then, with any file, and this one be stale (wanted_id()).
+// Moves the saved position in the ids file before all rows of the key. By the next step, the current row may be stale,
+// and its document may have another row with any file id (wanted_id()).
 static void before_key(struct source *s) {
   s->at_file = s->scan->backward ? UINT32_MAX : 0;
   s->at_rid = 0;
@@ -231,7 +235,7 @@ void source_save(struct source *s, bool pending) {
 void scan_save(struct scan *s) {
   if (!s->listed) return;
   scan_release_document(s);
-  // Of merged sources only the first one's row was given; the others' rows are still to come.
+  // In a merge, only the first source's row has been returned, so the other sources must read their rows again.
   for (size_t i = 0; i < s->n_sources; i++)
     source_save(&s->sources[i], s->by_order && s->n_heap && &s->sources[i] != s->heap[0]);
   s->heap_ready = false;

@@ -15,7 +15,7 @@
 enum {
   // A member that restarts has to read the buffered documents again, so this fraction of their size counts too.
   DOCUMENT_SHARE = 8,
-  BLOCK_ROWS = 4096, // that one job merges
+  BLOCK_ROWS = 4096, // the number of rows that one job merges
   PREFETCH_ROWS = 8,
 };
 

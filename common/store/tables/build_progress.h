@@ -1,7 +1,8 @@
-// How far the slices of an index build (change_index_build()) have come in a file, for the primary that paces them.
+// The progress of an index build's slices (change_index_build()) in a file. The primary uses it to pace them.
 //
-// It may propose several at once, each from where it expects the one before to end. If documents come in between, that
-// one ends earlier and leaves a gap: progress stops there, and the next slices begin there.
+// The primary may propose several slices at once, each from where it expects the previous one to end. If documents are
+// inserted in between, that slice ends earlier and leaves a gap. The progress then stops at the gap, and the next
+// slices begin there.
 #ifndef SHARDLET_STORE_BUILD_PROGRESS_H
 #define SHARDLET_STORE_BUILD_PROGRESS_H
 
@@ -15,11 +16,11 @@ struct build_progress {
   bool done;            // all keys are in the index
   size_t rows_to_write; // buffered rows that should be written before more documents are read
   bool duplicate;
-  int64_t duplicate_rid; // 0: it is not known which document it was
-  int32_t failed;        // a document's keys could not be made: the code of index_keys_of(), 0 = none
+  int64_t duplicate_rid; // the document with the duplicate key, or 0 if it is unknown
+  int32_t failed;        // the error code of index_keys_of() if a document's keys could not be computed, or 0
 };
 
-// NULL: the file has no such index. Valid until others run.
+// Returns NULL if the file has no such index. The result is valid until the caller yields.
 const struct build_progress *build_progress_of(const struct range_file *f, uint32_t index_id);
 // Returns whether the index lacks keys in the file or has met a duplicate key there, also one from a write after the last
 // slice. The next slice reports such a duplicate in its progress.

@@ -1,17 +1,17 @@
-// Removing rows of ids files that name a forgotten file: in slices, from store_tick().
+// Removes the rows of ids files that name a removed file. store_tick() does this in slices.
 //
-// Such rows are harmless (nobody takes them for true), so this is no part of the log: each member purges in its own
-// time.
+// Such rows are harmless, because every reader recognizes them as stale. The purge is therefore not logged, and each
+// member runs it independently.
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/store/internal.h"
 
-enum { PURGE_ROWS = 2000 }; // looked at a slice: about a millisecond
+enum { PURGE_ROWS = 2000 }; // the rows that one slice examines, which takes about a millisecond
 
 struct purge {
   uint8_t uuid[16];
-  int64_t up_to;  // rows of stale_ids that this pass answers
+  int64_t up_to;  // this pass covers the rows of stale_ids up to this number
   struct buf key; // of the last row seen
   int64_t file, rid;
 };
@@ -44,7 +44,7 @@ static void end_pass(struct store *s) {
   s->purge = NULL;
 }
 
-// Looks at the next rows; true: there are more.
+// Purges the next slice of rows. Returns true if more rows follow.
 static bool purge_rows(struct collection_core *c, struct purge *p) {
   if (!ids_read(c)) return false;
   db_write(&c->ids->db);
@@ -53,7 +53,7 @@ static bool purge_rows(struct collection_core *c, struct purge *p) {
   sqlite3_bind_int64(q, 2, p->file);
   sqlite3_bind_int64(q, 3, p->rid);
   bind_key(q, 4, KEY_ABOVE_ALL);
-  // Collected first: the rows behind a cursor are not to change under it.
+  // Collect the stale rows first, because the table must not change under an open cursor.
   struct arena *a = arena_new();
   struct stale_row {
     struct key key;
@@ -64,7 +64,7 @@ static bool purge_rows(struct collection_core *c, struct purge *p) {
   while (seen < PURGE_ROWS && db_step(&c->ids->db, q)) {
     struct key key = column_key(q, 0);
     uint32_t file = (uint32_t)sqlite3_column_int64(q, 1);
-    if (++seen == PURGE_ROWS) break; // it is the first of the next slice
+    if (++seen == PURGE_ROWS) break; // This row is the first of the next slice.
     if (core_file(c, file)) continue;
     stale[n++] = (struct stale_row){{arena_memdup(a, key.data, key.len), key.len}, file, sqlite3_column_int64(q, 2)};
   }
@@ -76,8 +76,8 @@ static bool purge_rows(struct collection_core *c, struct purge *p) {
   }
   ids_cursor_back(c->ids, IDS_FORWARD, q);
   for (size_t i = 0; i < n; i++) ids_erase(c->ids, stale[i].key, stale[i].file, stale[i].rid);
-  // A crash can bring the catalog back that knows those files. Then nobody may read before they are forgotten again:
-  // the file says that it has come as far as that.
+  // A crash can restore a catalog that still lists those files. The member must then serve no reads until the replay
+  // has removed them again, so the ids file records the current applied index.
   if (n && c->ids->db.applied < c->store->applied) c->ids->db.applied = c->store->applied;
   arena_free(a);
   return seen == PURGE_ROWS;

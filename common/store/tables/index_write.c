@@ -23,7 +23,7 @@ void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc,
                 int32_t *failed) {
   *failed = 0;
   struct error err;
-  err.code = 0; // not its kilobyte of text, for each key
+  err.code = 0; // Only the code is cleared, because clearing the kilobyte of text for each document would be slow.
   if ((i->ready ? index_form_stored_keys : index_form_keys)(a, &i->form, doc, out, &err)) return;
   *failed = err.code;
   *out = (struct index_keys){0};
@@ -49,7 +49,7 @@ static bool insert_row(struct table *t, struct table_index *i, struct key k, int
   return db_run_unique(t->db, i->insert);
 }
 
-// false: a unique key that another document has.
+// Returns false if the index is unique and another document has the key.
 static bool insert_key(struct table *t, struct table_index *i, struct key k, int64_t rid) {
   if (i->pending.set && row_set_has(i->pending.set, (struct index_row){k, rid})) return true;
   int64_t owner;
@@ -57,7 +57,7 @@ static bool insert_key(struct table *t, struct table_index *i, struct key k, int
   if (i->checked_distinct && index_get(t, i, k, &owner)) i->checked_distinct = false;
   t->db->dirty_bytes += note_key(i, k);
   if (!insert_row(t, i, k, rid)) {
-    // Not unique: the very row is there, which a build slice has added before.
+    // If the index is not unique, this exact row already exists, because a slice of the build has added it.
     return !i->unique || (index_get(t, i, k, &owner) && owner == rid);
   }
   i->entries++;
@@ -88,7 +88,8 @@ void table_note_traits(struct table_index *i, const struct index_keys *keys) {
   key_traits_add(&i->traits, &keys->traits);
 }
 
-// OR FAIL: it ends at a row that is there, and keeps those before.
+// Returns the statement that inserts INDEX_ROWS rows. With OR FAIL, it stops at an existing row and keeps the rows
+// before it.
 static sqlite3_stmt *inserting_rows(struct table *t, struct table_index *i) {
   static const char one[] = ",(?,?)";
   if (i->insert_rows) return i->insert_rows;
@@ -100,7 +101,8 @@ static sqlite3_stmt *inserting_rows(struct table *t, struct table_index *i) {
   return i->insert_rows;
 }
 
-// How many of the first rows went in.
+// Inserts a full batch with one statement, and returns the number of rows that were inserted before the first existing
+// one.
 static size_t insert_rows(struct table *t, const struct index_rows *r) {
   struct table_index *i = r->index;
   sqlite3_stmt *s = inserting_rows(t, i);

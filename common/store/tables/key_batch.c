@@ -11,7 +11,7 @@ enum {
   BATCH_BYTES = 128 << 10, // of documents; the last one may exceed it
   MAX_DOCUMENT_BYTES = 256 << 10,
   MAX_KEY_BYTES = 4 << 20, // of a batch, counted like index_keys.bytes
-  MAX_PENDING = 16,        // batches of all builds together
+  MAX_PENDING = 16,        // the limit on the batches of all builds together
 };
 
 static size_t pending_of_all;

@@ -10,8 +10,7 @@
 
 enum {
   CACHE_LINE = 64,
-  LEAF_BYTES =
-      95 * CACHE_LINE, // an odd number, so that the slots of different leaves spread over the processor's cache
+  LEAF_BYTES = 95 * CACHE_LINE, // an odd number of cache lines spreads the leaves over the processor's cache
   LEAF_HEADER = 8,
   ROOM = LEAF_BYTES - LEAF_HEADER,
   SLAB_LEAVES = SLAB_BYTES / LEAF_BYTES,

@@ -1,4 +1,4 @@
-// A set of documents and its indexes: making it, loading and saving its definitions, its statements.
+// Creates the tables of a file, loads and saves their definitions, and prepares their statements.
 #include "common/store/tables/table.h"
 
 #include <stdlib.h>
@@ -143,7 +143,7 @@ void table_set_shard_key(struct table *t, const bson_t *key) {
   t->changed = true;
 }
 
-// --- all of it ---
+// --- the whole set of tables ---
 
 void table_definitions(bson_t *out, const uint8_t uuid[16], bool own_id, const bson_t *shard_key) {
   bson_init(out);
@@ -161,7 +161,8 @@ static void clear_definitions(struct table *t) {
   t->shard_key = NULL;
 }
 
-// Earlier versions did not note them: of keys that such a one has written, anything may be true.
+// Reads the key traits. Earlier releases did not store them, so the keys of such an index are assumed to have every
+// trait.
 static void read_traits(struct table_index *i, const bson_t *row) {
   bson_value_t v;
   if (doc_value(row, "traits", &v) && v.value_type == BSON_TYPE_BINARY &&
@@ -180,7 +181,8 @@ static void read_index(struct table *t, const bson_t *row) {
   i->ready = i->ready || doc_bool(row, "ready", false);
   i->multikey = doc_bool(row, "multikey", false);
   i->conflict = doc_bool(row, "conflict", false);
-  // A row of the catalog has no entries: the file is about to be made. A row of format 1 has no key version.
+  // A row from the catalog has no `entries`, because its file is about to be created. A row of format 1 has no key
+  // version.
   i->outdated = doc_has(row, "entries") && strcmp(doc_str(row, "keyVersion", ""), i->key_version) != 0;
   i->rebuild_conflicts = doc_i64(row, "rebuildConflicts", 0);
   i->buffered = (struct rid_span){doc_i64(row, "firstBuffered", 0), doc_i64(row, "lastBuffered", 0)};

@@ -176,7 +176,7 @@ void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t 
   if (i->buffer && (!n || at_end)) write_buffered(t, i);
   p->done = p->read_all && !i->buffer;
   p->rows_to_write = i->buffer && (p->read_all || build_buffer_is_large(i->buffer)) ? build_buffer_rows(i->buffer) : 0;
-  // Also of a document that was put meanwhile, behind the slices, with a key that one of them had added.
+  // This also reports a duplicate from a write behind the slices, whose key an earlier slice had added.
   p->duplicate = i->conflict;
   t->changed = true;
 }

@@ -32,7 +32,7 @@ static struct table_index *table_shard_key_index(const struct table *t) {
   return NULL;
 }
 
-// The first n rids of the range by the index; a document with several keys may come twice.
+// Finds the first n record ids of the range through the index. A document with several keys may appear twice.
 static size_t rids_by_index(struct table *t, struct table_index *i, struct key min, struct key max, size_t n,
                             int64_t *rids) {
   struct index_reader reader;
@@ -44,7 +44,7 @@ static size_t rids_by_index(struct table *t, struct table_index *i, struct key m
   return found;
 }
 
-// The same without an index: by looking at every document.
+// Works like rids_by_index(), but examines every document.
 static size_t rids_by_scan(struct table *t, struct key min, struct key max, size_t n, int64_t *rids) {
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(s, 1, 0);

@@ -134,7 +134,7 @@ bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
   t->changed = true;
   sqlite3_stmt *held = NULL;
   struct key bytes;
-  // A rid at or above next_rid was never here: no need to look.
+  // A record id at or above next_rid has never been used in this file, so no lookup is needed.
   if (rid >= t->next_rid || !table_get(t, rid, &held, &bytes)) {
     if (changed) changed(ctx, rid, NULL);
     insert_document(t, a, rid, doc);
