@@ -1,4 +1,4 @@
-// Arena allocation: a chain of blocks, a list of cleanups.
+// An arena is a chain of blocks and a list of cleanups.
 #include "common/base/arena.h"
 
 #include <stdio.h>
@@ -9,15 +9,17 @@
 #include "common/base/memory.h"
 
 enum {
-  FIRST_BLOCK = 4096 - 256, // most commands never need a second one; with its header and alignment just below 4 KiB
-  BLOCK_BYTES = 64 * 1024,  // of the following ones; larger requests get a block of their own
+  // Most commands never need a second block. With its header and alignment, the first one is just below 4 KiB.
+  FIRST_BLOCK = 4096 - 256,
+  BLOCK_BYTES = 64 * 1024, // the size of later blocks; a large request gets a block of its own
   ALIGNMENT = 16,
-  BSON_ALIGNMENT = 128, // of a bson_t, and so of every struct that holds one: they are at least as large
+  // The alignment of a bson_t, and thus of every struct that contains one. Such a struct is at least this large.
+  BSON_ALIGNMENT = 128,
 };
 
 struct block {
   struct block *next;
-  void *memory; // what memory_resize() gave: the block begins at the first aligned place in it
+  void *memory; // the result of memory_resize(); the block begins at its first aligned address
   size_t used, size;
   alignas(BSON_ALIGNMENT) uint8_t data[];
 };
@@ -28,21 +30,22 @@ struct cleanup {
   void *arg;
 };
 
-struct holding { // one of the two
+struct holding { // memory that arena_held() counts; either `bytes` or `arena` is set
   struct holding *next;
   const size_t *bytes;
   const struct arena *arena;
 };
 
 struct arena {
-  size_t bytes;         // of the blocks behind the first
+  size_t bytes;         // the size of all blocks except the first
   struct block *blocks; // newest first
   struct cleanup *cleanups;
   struct holding *holdings;
   bool uncharged;
 };
 
-// Aligned by hand: every command makes some arenas, and aligned_alloc() takes many times as long as malloc().
+// Aligns the block manually, because every command creates several arenas, and aligned_alloc() is many times slower
+// than malloc().
 static struct block *block_new(size_t size, bool uncharged) {
   size_t whole = sizeof(struct block) + size + BSON_ALIGNMENT - 1;
   void *memory = uncharged ? malloc(whole) : memory_resize(NULL, whole);
@@ -76,7 +79,7 @@ struct arena *arena_new_uncharged(void) {
 }
 
 static void run_cleanups(struct arena *a) {
-  // A cleanup may allocate and register more; so take them one by one.
+  // A cleanup may allocate and register further cleanups, so they are removed one by one.
   while (a->cleanups) {
     struct cleanup *c = a->cleanups;
     a->cleanups = c->next;
@@ -98,7 +101,7 @@ void arena_free(struct arena *a) {
 void arena_reset(struct arena *a) {
   run_cleanups(a);
   struct block *b = a->blocks;
-  while (b->next) { // the first block, where the arena itself is, is the last of the list
+  while (b->next) { // Keep the first block, which holds the arena itself and is the last in the list.
     struct block *next = b->next;
     memory_free(b->memory);
     b = next;
@@ -136,12 +139,12 @@ void arena_cleanup(struct arena **a) {
   *a = NULL;
 }
 
-// Not inlined: what fits its block, which is nearly everything, then saves no registers.
+// This function is not inlined, so that the common allocation, which fits into the current block, saves no registers.
 __attribute__((noinline)) static void *alloc_in_new_block(struct arena *a, size_t need) {
   struct block *b = a->blocks, *fresh = block_new(need > BLOCK_BYTES / 4 ? need : BLOCK_BYTES, a->uncharged);
   a->bytes += fresh->size;
   if (need > BLOCK_BYTES / 4 && b->next) {
-    // A block of its own goes behind the current one, which still has room for small things.
+    // A dedicated block goes behind the current one, which still has room for small allocations.
     fresh->next = b->next;
     b->next = fresh;
   } else {
@@ -192,7 +195,7 @@ char *arena_strdup(struct arena *a, const char *s) {
 }
 
 char *arena_vprintf(struct arena *a, const char *fmt, va_list ap) {
-  char brief[128]; // most texts fit, and need not be made twice
+  char brief[128]; // most texts fit here, and need not be formatted twice
   va_list again;
   va_copy(again, ap);
   int n = vsnprintf(brief, sizeof brief, fmt, ap);

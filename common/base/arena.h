@@ -22,7 +22,8 @@ void arena_cleanup(struct arena **a);
 // Works like arena_free(), and has the type of a callback, such as that of arena_on_free().
 void arena_release(void *a);
 
-// Returns the bytes that the arena holds, excluding the buffers of documents from arena_bson().
+// Returns the size of the arena's blocks, apart from the first one. It excludes the buffers of documents from
+// arena_bson().
 size_t arena_bytes(const struct arena *a);
 
 // Allocate `size` bytes, aligned for any type. A size of 128 bytes or more is aligned to 128 bytes, which bson_t

@@ -1,4 +1,4 @@
-// Looking up from long work, and sorting that does.
+// The periodic check of a work budget, and a sort that spends from one. See budget.h.
 #include "common/base/budget.h"
 
 #include <stdlib.h>
@@ -29,7 +29,7 @@ struct merge {
   struct error *err;
 };
 
-// Merges from[begin..middle) and from[middle..end) into `to`, at the same place.
+// Merges from[begin..middle) and from[middle..end) into to[begin..end).
 static bool merge_runs(const struct merge *m, const uint8_t *from, uint8_t *to, size_t begin, size_t middle,
                        size_t end) {
   size_t a = begin, b = middle;
@@ -45,12 +45,12 @@ static size_t least(size_t a, size_t b) {
   return a < b ? a : b;
 }
 
-// Ascending by insertion: runs are short, and equal elements keep their order.
+// Sorts a run by binary insertion, which is stable and is fast enough for short runs.
 static bool sort_run(const struct merge *m, uint8_t *array, size_t n, uint8_t *spare) {
   for (size_t i = 1; i < n; i++) {
     if (!budget_spend(m->budget, 4, m->err)) return false;
     size_t low = 0, high = i;
-    while (low < high) { // behind the last that is not greater
+    while (low < high) { // Find the position after the last element that is not greater.
       size_t middle = low + (high - low) / 2;
       if (m->compare(array + i * m->size, array + middle * m->size, m->ctx) < 0)
         high = middle;
@@ -65,7 +65,7 @@ static bool sort_run(const struct merge *m, uint8_t *array, size_t n, uint8_t *s
   return true;
 }
 
-// How many elements from the first on stand in order.
+// Sets *sorted to the number of leading elements that are already in order.
 static bool sorted_part(const struct merge *m, const uint8_t *array, size_t n, size_t *sorted) {
   for (*sorted = 1; *sorted < n; (*sorted)++) {
     const uint8_t *next = array + *sorted * m->size;
@@ -90,12 +90,13 @@ bool budget_sort_by(struct budget *b, void *array, size_t n, size_t size,
     for (size_t at = 0; ok && at < n; at += 2 * width) {
       ok = merge_runs(&m, from, to, at, least(at + width, n), least(at + 2 * width, n));
     }
-    if (!ok) break; // only `from` is whole
+    if (!ok) break; // Only `from` has all elements now.
     uint8_t *t = from;
     from = to;
     to = t;
   }
-  if (from != array) memcpy(array, from, n * size); // also when interrupted: no element is lost or doubled
+  // Copy the result back even after an interruption, so that no element is lost or duplicated.
+  if (from != array) memcpy(array, from, n * size);
   free(other);
   return ok;
 }

@@ -1,13 +1,13 @@
-// What one evaluation may spend: work, until it has to look up.
+// Work budgets, which make a long evaluation check periodically whether it may continue.
 //
-// Whatever loops over data that a client chose (expressions, filters, updates, sorts, regular expressions) spends from
-// the budget that came with the query, a unit for some 50 ns. When a round is used up, the budget's owner looks:
-// whether the command goes on (killed? out of time?), and whether others have waited long enough. So evaluation stays a
-// function of BSON, and the one who runs it says what a long one does.
+// Code that loops over a client's data, such as an expression, a filter, an update, a sort or a regular expression,
+// spends from the budget of its query. One unit stands for about 50 ns. When a *round* of units is used up, the budget
+// calls its owner's look(). That function checks whether the command was killed or has timed out, and whether it should
+// yield. Evaluation thus remains a function of BSON, and its caller decides what happens if it takes long.
 //
-// A look may let other fibers run, if the owner has it so: an evaluation keeps no pointer into anything but its
-// arguments, and its owner vouches for those (see common/net/loop/work.h). A look that said no says so again: what was
-// interrupted ends soon, however errors are treated on the way.
+// The owner may let look() yield. An evaluation therefore keeps pointers only into its arguments, and the owner
+// guarantees that these stay valid (common/net/loop/work.h). Once look() has failed, it keeps failing, so an
+// interrupted evaluation ends soon even if it ignores an error.
 //
 // In a daemon, a timer also ends the round after BUDGET_TICK_MS of processor time (common/net/loop/steps.h). The units
 // therefore need not be accurate, but the spending must be frequent. The rule is that the work between two calls of
@@ -24,15 +24,17 @@ enum { BUDGET_ROUND = 2000 }; // some 100 us
 enum { BUDGET_TICK_MS = 5 };
 
 struct budget {
-  int64_t left;                                      // of this round
-  bool (*look)(struct budget *b, struct error *err); // false: it ends here, err is set. NULL: nobody looks.
-  void *ctx, *save_ctx;                              // the owner's
+  int64_t left; // the units that remain in this round
+  // Is called when a round ends. Returns false and sets `err` if the evaluation must stop. May be NULL.
+  bool (*look)(struct budget *b, struct error *err);
+  void *ctx, *save_ctx; // these belong to the owner
   void (*save)(void *ctx);
-  // The answer to a call of JavaScript (common/query/script/script.h), in `a`; NULL as when a look says no. NULL
-  // itself: none can be made.
+  // Runs a call of JavaScript (common/query/script/script.h), and returns its reply in `a`. Returns NULL and sets `err`
+  // on failure, like look(). The pointer is NULL if this budget cannot run JavaScript.
   const bson_t *(*run_script)(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
                               struct error *err);
-  bool paused;   // the look said no only because others have to run: the work is to be done again where they may
+  // Look() has failed only because other fibers must run, so the caller repeats the work where it may yield.
+  bool paused;
   bool off_loop; // the evaluation runs in the thread pool, where a long step delays no other client
 };
 
@@ -46,7 +48,7 @@ extern thread_local volatile unsigned budget_ticks;
 // Records work of a function that has no budget, such as a call into a library. The debt is at most one round.
 void budget_owe(size_t work);
 
-// b NULL: no limit. err may be NULL.
+// Spends `work` units, and returns false if the evaluation must stop. A NULL budget has no limit. `err` may be NULL.
 static inline bool budget_spend(struct budget *b, size_t work, struct error *err) {
   if (!b) return true;
   b->left -= (int64_t)work;
@@ -57,15 +59,16 @@ static inline bool budget_spend(struct budget *b, size_t work, struct error *err
   return b->left > 0 || budget_look(b, err);
 }
 
-// Looks up if the round is over, without spending. Use it where a loop has no estimate of its cost.
+// Calls look() if the round is over, without spending. Use it where a loop has no estimate of its cost.
 static inline bool budget_check(struct budget *b, struct error *err) {
   return budget_spend(b, 0, err);
 }
 
-// qsort() that spends; stable; quick with what is sorted. false: interrupted, the elements stand in any order.
+// Works like qsort(), but is stable and spends from the budget. Sorted input takes one pass. Returns false if it is
+// interrupted, and the elements are then in an arbitrary order.
 bool budget_sort(struct budget *b, void *array, size_t n, size_t size, int (*compare)(const void *a, const void *b),
                  struct error *err);
-// The same with a context for the comparing, as qsort_r().
+// Works like budget_sort(), but passes a context to the comparison, as qsort_r() does.
 bool budget_sort_by(struct budget *b, void *array, size_t n, size_t size,
                     int (*compare)(const void *a, const void *b, void *ctx), void *ctx, struct error *err);
 

@@ -14,7 +14,7 @@ static void *checked_realloc(void *old, size_t size) {
   return p;
 }
 
-// Not inlined, so that the check before it is.
+// This function is not inlined, so that its callers stay small enough to inline their check of the capacity.
 __attribute__((noinline)) static void grow(struct buf *b, size_t n) {
   size_t cap = b->cap ? b->cap : 64;
   while (cap < b->len + n + 1) cap *= 2;

@@ -63,7 +63,7 @@ void random_shuffle(void *items, size_t n, size_t size) {
   for (size_t i = n; i > 1 && size <= sizeof kept; i--) {
     uint8_t *last = at + (i - 1) * size, *other = at + random_u64() % i * size;
     memcpy(kept, last, size);
-    memmove(last, other, size); // they may be the same
+    memmove(last, other, size); // the two items may be the same
     memcpy(other, kept, size);
   }
 }

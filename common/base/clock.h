@@ -1,4 +1,5 @@
-// Time and randomness. Code that decides by time takes it as a parameter; only the edges call these.
+// Time and randomness. Code that makes decisions by time takes the time as a parameter, and only its outermost callers
+// read these clocks.
 #ifndef SHARDLET_BASE_CLOCK_H
 #define SHARDLET_BASE_CLOCK_H
 

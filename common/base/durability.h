@@ -3,7 +3,7 @@
 #ifndef SHARDLET_BASE_DURABILITY_H
 #define SHARDLET_BASE_DURABILITY_H
 
-// Is true by default. It may change only before the first file is opened, so any thread may read it.
+// The default is true. The value may change only before the first file is opened, so any thread may read it.
 extern bool sync_files;
 
 #endif

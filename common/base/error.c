@@ -18,7 +18,7 @@ const char *error_code_name(int32_t code, char buf[24]) {
   return buf;
 }
 
-// Cuts a text that did not fit at a character's border.
+// Removes an incomplete UTF-8 sequence from the end of a text that was truncated to fit its buffer.
 static void trim_utf8(char *s, size_t size) {
   size_t n = strlen(s);
   if (n + 1 < size) return;

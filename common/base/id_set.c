@@ -37,7 +37,7 @@ bool id_set_has(const struct id_set *set, int64_t id) {
 }
 
 void id_set_remove(struct id_set *set, int64_t id) {
-  // Taking one out would break the chains of others; it becomes a value that is never asked for.
+  // Freeing the slot would break the probe sequences of other ids, so it gets the tombstone -1.
   if (!set->cap) return;
   size_t at = slot_of(set, id);
   if (set->slots[at] == id) set->slots[at] = -1;

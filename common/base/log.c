@@ -20,22 +20,23 @@
 #include "common/base/log_recent.h"
 #include "common/base/secret_names.h"
 
-enum { RECENT_LINES = 1024, RECENT_LINE_BYTES = 12 * 1024 }; // kept in memory, cut there; all fit into one reply
+// The number and the maximum length of the lines that are kept in memory. All of them fit into one reply.
+enum { RECENT_LINES = 1024, RECENT_LINE_BYTES = 12 * 1024 };
 
-static const char WHOLE[] = "*"; // in place of a list: one document that is all attributes
+static const char WHOLE[] = "*"; // used instead of a list of attributes if one document has all of them
 
 static struct {
   pthread_mutex_t lock;
-  char *recent[RECENT_LINES]; // line n of all is at n modulo this
+  char *recent[RECENT_LINES]; // a ring in which line n is at n % RECENT_LINES
   int64_t written;
   struct buf startup_warnings; // complete lines
   int fd;
   int64_t lost;    // lines that could not be written since the last one that could
   int lost_why;    // errno
-  struct buf rest; // of a line that was written in part
+  struct buf rest; // the unwritten rest of a line that was written in part
   char *path;      // NULL: standard output
   enum log_severity most;
-  int levels[LOG_COMPONENTS]; // of debug lines
+  int levels[LOG_COMPONENTS]; // the debug level of each component
   bool ending;                // log_fatal() has been called
 } the_log = {.lock = PTHREAD_MUTEX_INITIALIZER,
              .fd = STDOUT_FILENO,
@@ -82,7 +83,7 @@ void log_reopen(void) {
   }
   (void)pthread_mutex_lock(&the_log.lock);
   int old = the_log.fd;
-  buf_free(&the_log.rest); // its beginning is in the other file
+  buf_free(&the_log.rest); // the beginning of that line is in the old file
   the_log.fd = fd;
   (void)pthread_mutex_unlock(&the_log.lock);
   (void)close(old);
@@ -114,14 +115,14 @@ static bool shown(enum log_severity s, const char *component) {
   return log_level_in_force(i) > 0;
 }
 
-void log_set_context(const char *ctx) { // at every change of fibers
+void log_set_context(const char *ctx) { // This runs at every switch between fibers.
   size_t n = strnlen(ctx, sizeof context - 1);
   memcpy(context, ctx, n);
   context[n] = 0;
 }
 
 static void add_json_string(struct buf *b, const char *s) {
-  // libbson's escaping, so that a log line stays JSON whatever a client puts into a name.
+  // Use libbson's escaping, so that a line stays valid JSON whatever a client puts into a name.
   char *escaped = bson_utf8_escape_for_json(s, -1);
   if (escaped) {
     buf_printf(b, "\"%s\"", escaped);
@@ -159,7 +160,7 @@ static void add_string_or_null(struct buf *b, const char *s) {
     buf_printf(b, "null");
 }
 
-// "name:type name:type": see log.h.
+// Appends the attributes of a list of the form "name:type name:type". See log.h.
 static void add_attributes(struct buf *b, const char *attrs, va_list *ap) {
   const char *at = attrs;
   bool first = true;
@@ -176,14 +177,15 @@ static void add_attributes(struct buf *b, const char *attrs, va_list *ap) {
     case 'o': buf_printf(b, "%s", va_arg(*ap, int) ? "true" : "false"); break;
     case 'b': add_document(b, va_arg(*ap, const bson_t *)); break;
     case 'e': add_error(b, va_arg(*ap, const struct error *)); break;
-    default: buf_printf(b, "null"); return; // a wrong list: what follows cannot be known
+    default: buf_printf(b, "null"); return; // After an unknown type, the remaining arguments cannot be read.
     }
     at += n + 2;
     while (*at == ' ') at++;
   }
 }
 
-// A stable number for a message, as MongoDB's lines have one: FNV-1a folded to seven digits.
+// Returns a stable id for a message. It is MongoDB's id if log_ids.def has one, and otherwise a seven-digit FNV-1a
+// hash.
 static unsigned message_id(const char *msg) {
   static const struct {
     unsigned id;
@@ -234,7 +236,7 @@ static void add_head(struct buf *line, enum log_severity s, const char *componen
   add_json_string(line, msg);
 }
 
-// Whether any of it was written; what was not is `rest` then.
+// Returns true if any of the bytes were written. The unwritten remainder is then in `rest`.
 static bool put_bytes(const struct buf *bytes) {
   ssize_t n = write(the_log.fd, bytes->data, bytes->len);
   if (n < 0) {
@@ -256,8 +258,8 @@ static void put_losses(void) {
   if (put_bytes(&line)) the_log.lost = 0;
 }
 
-// A log that cannot be written (a full disk) must not stop the daemon. When there is room again, the line that was torn
-// is completed, and the next says how many are missing.
+// A log that cannot be written, for example on a full disk, must not stop the daemon. When writing succeeds again, the
+// torn line is completed, and the next line reports how many are missing.
 static void put_line(const struct buf *line) {
   if (the_log.rest.len) (void)put_bytes(&the_log.rest);
   if (the_log.lost && !the_log.rest.len) put_losses();
@@ -364,7 +366,8 @@ static bool first_to_end(void) {
 }
 
 void log_fatal(const char *component, const char *msg, const char *attrs, ...) {
-  // A full disk fails the loop and the thread pool at once: the process ends with one line, not with both.
+  // A full disk can fail the event loop and the thread pool at once. Only the first thread reports it, and the others
+  // wait for the exit.
   while (!first_to_end()) (void)pause();
   va_list ap;
   va_start(ap, attrs);
@@ -372,7 +375,7 @@ void log_fatal(const char *component, const char *msg, const char *attrs, ...) {
   va_end(ap);
   (void)pthread_mutex_lock(&the_log.lock);
   const char *last = the_log.recent[(the_log.written - 1) % RECENT_LINES];
-  if (the_log.lost || the_log.rest.len) // the reason is not in the log, whose disk may be what is full
+  if (the_log.lost || the_log.rest.len) // The line did not reach the log, whose disk may be full.
     (void)fprintf(stderr, "%s\n", last ? last : msg);
   else if (the_log.path)
     (void)fprintf(stderr, "%s (see %s)\n", msg, the_log.path);

@@ -1,9 +1,10 @@
-// MongoDB's components of the log, and the balancer. Those without a tag keep a level, and have no lines here.
+// MongoDB's log components, and the balancer. A component without a tag stores a level, but shardlet writes no lines
+// for it.
 #include "common/base/log_levels.h"
 
 #include <stddef.h>
 
-enum { NETWORK = LOG_COMPONENT_COMMAND + 1, QUERY, REPLICATION, SHARDING, STORAGE, WT }; // places in the table
+enum { NETWORK = LOG_COMPONENT_COMMAND + 1, QUERY, REPLICATION, SHARDING, STORAGE, WT }; // positions in the table
 
 const struct log_component log_components[LOG_COMPONENTS] = {
     {NULL, "default", -1},

@@ -1,12 +1,12 @@
-// The lines that were logged last, and the warnings of the start, for getLog.
+// The most recent log lines and the startup warnings, for getLog.
 #ifndef SHARDLET_BASE_LOG_RECENT_H
 #define SHARDLET_BASE_LOG_RECENT_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-// Calls fn for each, oldest first, while nothing is logged (fn must not log). Returns how many lines were written since
-// the start.
+// Calls fn for each recent line, oldest first. It holds the log's lock, so fn must not log. Returns the number of lines
+// that were written since the start.
 int64_t log_recent(void (*fn)(void *ctx, const char *line, size_t len), void *ctx);
 
 // Logs a warning with the tag startupWarnings, and keeps its line until the process exits.

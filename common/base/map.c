@@ -1,4 +1,4 @@
-// The only place that sees uthash.
+// This is the only file that uses uthash.
 #include "common/base/map.h"
 
 #include <stdint.h>
@@ -87,7 +87,8 @@ void map_each(struct map *m, bool (*fn)(void *ctx, const void *key, size_t len, 
   }
 }
 
-// Frees the pairs without unlinking each from its bucket, which would cost several cache misses a pair in a large map.
+// Frees the pairs without unlinking each from its bucket, which would cost several cache misses for each pair of a
+// large map.
 static void free_pairs(struct map *m) {
   struct pair *p = m->pairs;
   HASH_CLEAR(hh, m->pairs);

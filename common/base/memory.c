@@ -87,7 +87,7 @@ bool memory_admits(size_t bytes, unsigned copies, struct error *err) {
 struct memory_account *memory_account_open(void) {
   // Tags start at a random number, so that data at the end of an untagged block cannot pass for a tag.
   static thread_local uint64_t serial;
-  static thread_local size_t position; // of the last account, which is usually free again and in the cache
+  static thread_local size_t position; // the position of the last account, which is usually free again and in the cache
   if (!serial) serial = random_u64();
   for (int i = 0; i < OPEN_ATTEMPTS; i++) {
     struct memory_account *a = &accounts[position];

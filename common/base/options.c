@@ -7,7 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/options_internal.h"
 
-// previous: the option before it, or NULL.
+// Sets the error for a word that is not an option. `previous` is the option before it, or NULL.
 static bool refuse_word(const char *word, const struct option *previous, struct error *err) {
   if (previous && strcasestr(previous->name, "password"))
     return error_set(err, ERR_BadValue,
@@ -20,7 +20,8 @@ static bool refuse_word(const char *word, const struct option *previous, struct 
                    option_quotable_length(word), word);
 }
 
-// Taken for the value of the option before it, it would be shown as that.
+// Returns true for an option that may contain a password. It must not be taken as the value of the preceding option,
+// because it would then be displayed as that value.
 static bool is_password_option(const char *word) {
   return !strncmp(word, "--", 2) && strcasestr(word, "password");
 }

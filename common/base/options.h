@@ -42,10 +42,11 @@ struct option {
 
 struct options; // the parsed values
 
-// One table of two; `first` may be NULL.
+// Concatenates two tables of options. `first` may be NULL.
 const struct option *options_join(struct arena *a, const struct option *first, const struct option *second);
 
-// Never prints. On a bad word fails with BadValue and a message that says what to do. `table` ends with name == NULL.
+// Parses the arguments without printing anything. An invalid argument fails with BadValue and a message that says what
+// to do. `table` ends with a row whose name is NULL.
 struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv, struct error *err);
 
 bool options_has(const struct options *o, const char *name);
@@ -55,7 +56,8 @@ long options_int(const struct options *o, const char *name, long otherwise);
 void options_set(struct options *o, const char *name, const char *text);
 const char *const *options_list(const struct options *o, const char *name, size_t *n);
 
-// Appends what was given as a configuration file would say it: {net: {port: 1}}. Without lists and passwords.
+// Appends the given options in the structure of a configuration file, such as {net: {port: 1}}. Omits passwords, and
+// the values of a list that are not given as name=value.
 void options_describe(const struct options *o, bson_t *out);
 
 // Returns the text of --help, which lists the implemented options that have a description.

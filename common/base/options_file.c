@@ -11,7 +11,7 @@ struct reader {
   struct options *o;
   struct yaml_text yaml;
   const char *place;     // the file and the current line
-  struct map *settings;  // the names of those that the file has given so far
+  struct map *settings;  // the names of the settings that the file has given so far
   size_t n_command_line; // the number of values that came from the command line
   size_t n_nodes;        // visited so far; aliases let a small file have very many
 };
