@@ -1,8 +1,8 @@
 // Decides whether this member stands for election, from its priority, replSetFreeze and replSetStepDown. A primary also
 // transfers its leadership to a member with a higher priority or with free disk space.
 //
-// A member that may not stand still votes. The Raft wrapper withholds its vote requests, unless it has to act as a
-// caretaker (consensus_filter.c). A primary that may not remain primary first transfers its leadership.
+// An ineligible member still votes. The Raft wrapper withholds its own vote requests, unless it has to act as a
+// caretaker (consensus_filter.c). A primary that becomes ineligible first transfers its leadership.
 #include <string.h>
 
 #include "common/base/log.h"

@@ -97,7 +97,7 @@ struct repl_election {
   struct takeover_backoff backoff;
 };
 
-// What a successor must have applied (caught_up.h).
+// The index that a successor must have applied (caught_up.h).
 struct repl_catch_up {
   uint64_t required; // an index
   uint64_t sample;   // the commit index at sample_ms, which is required next

@@ -59,7 +59,7 @@ struct consensus {
 
   struct { // see consensus_set_failover_delay()
     uint32_t delay_ms;
-    uint64_t term;   // of the leader that was heard last, or 0
+    uint64_t term;   // the term of the leader that was heard last, or 0
     uint64_t exited; // that leader's id if its process has exited, or 0
   } failover;
 

@@ -20,8 +20,10 @@ enum {
   UNWRITTEN = 64, // the assumed number of entries that a member has applied but does not have on disk yet
   ANSWERS_MS = 60000,
   PATCH_FACTOR = 32, // patching this many bytes of documents takes at most as long as replaying one byte of the log
-  BULK_FACTOR = 6,   // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
-  QUIET_MS = 5000,   // after this time without a snapshot, a bulk load has ended
+  // A bulk load may write this many times log_bytes between two snapshots, because a replay skips committed entries
+  // quickly.
+  BULK_FACTOR = 6,
+  QUIET_MS = 5000, // after this time without a snapshot, a bulk load has ended
   GROUP_COPIES = 3,
   GROUP_KEPT_MS = 3600 * 1000,
 };

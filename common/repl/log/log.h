@@ -73,7 +73,7 @@ void raft_log_limit_backlog(struct raft_log *log);
 // Returns the size of the data in the entries after `index`.
 uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index);
 uint64_t raft_log_tail(const struct raft_log *log,
-                       uint64_t bytes); // Returns the smallest index that at most `bytes` follow.
+                       uint64_t bytes); // Returns the smallest index that is followed by at most `bytes` of data.
 // Suspends or resumes checkpoints. While they are suspended, the database file is not written, and its WAL grows.
 void raft_log_defer_checkpoints(struct raft_log *log, bool defer);
 

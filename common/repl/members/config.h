@@ -56,8 +56,8 @@ bool config_find_voter(const bson_t *config, int32_t id, struct config_member *o
 // Returns true if Raft counts the votes as the configuration does, except those of members that still lack the data.
 bool config_is_committed(const struct repl *r);
 size_t config_members(const bson_t *config);
-// Gets settings.replicaSetId, which changes only if the set is forced to go on without a majority. Returns false if there
-// is no configuration.
+// Gets settings.replicaSetId, which changes only if the set is forced to continue without a majority. Returns false if
+// there is no configuration.
 bool config_set_id(const bson_t *config, bson_oid_t *out);
 void config_put_set_id(bson_t *config, const bson_oid_t *id); // Overwrites the existing settings.replicaSetId.
 int64_t config_election_timeout(const bson_t *config);        // ms

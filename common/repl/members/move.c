@@ -16,7 +16,7 @@ struct place { // a member of the new configuration
   const char *host;
   int32_t config_id;
   const bson_t *reply; // to _isSelf, or NULL
-  uint64_t id;         // of the Raft member that belongs here, or 0
+  uint64_t id;         // the Raft id of the member that belongs at this host, or 0
   const char *former;  // that member's address until now, if it differs from `host`
 };
 

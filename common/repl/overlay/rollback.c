@@ -20,7 +20,7 @@ struct rollback_history {
   char *dbpath; // absolute if possible
   // A second truncation can be queued before the first is durable, so the log's writer has its own copy of the note.
   bson_t *written, *durable;
-  int64_t count; // of the rollbacks in this process
+  int64_t count; // the number of rollbacks in this process
 };
 
 // Returns a note with the history of `old`, which may be NULL, followed by `record` unless that is NULL.

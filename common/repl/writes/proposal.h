@@ -46,8 +46,9 @@ struct proposals {
   uint64_t next_deferred;                    // the index of the next deferred proposal; 0 = proposals are not deferred
   size_t bytes;                              // of sent and deferred proposals
   struct event room;                         // signalled when proposals have left the queue
-  uint64_t unawaited_ts; // of the newest proposal that was pending when its write stopped waiting (unawaited.h)
-  uint64_t hidden_ts;    // of the newest such proposal that is not publishable
+  // The time of the newest proposal that was pending when its write stopped waiting (unawaited.h).
+  uint64_t unawaited_ts;
+  uint64_t hidden_ts; // the time of the newest such proposal that is not publishable
   // The link to the first sent proposal that the overlay has not examined, and the time of the last one that it has.
   struct proposal **unexamined;
   uint64_t examined_ts;

@@ -27,7 +27,7 @@ enum {
   INTERACTIVE_BYTES = 48 << 20,
   WAL_COMMITS = 4,          // a checkpoint copies a page once, however many of these commits have written it
   MOST_WAL_BYTES = 1 << 30, // recovery reads the whole WAL
-  PASS_BYTES = 64 << 20,    // of pages that may be dirtied during one pass over the WAL of a bulk load
+  PASS_BYTES = 64 << 20,    // the limit on the pages that a bulk load may dirty during one checkpoint pass
   SPILL_PAGES = 32,
   WINDOW_MS = 10000,
   QUIET_ACCESSES = 10000, // in one window; background tasks stay below this

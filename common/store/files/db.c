@@ -21,8 +21,8 @@
 
 enum {
   BUSY_MS = 10000,           // the wait for a lock of an external sqlite3 process that is writing or closing the file
-  EMPTY_BYTES = 2 * DB_PAGE, // of a database that has only its meta table
-  NEW_FILE_BYTES = 64 << 10, // of disk space for a new database, its WAL and the WAL's index
+  EMPTY_BYTES = 2 * DB_PAGE, // the size of a database that has only its meta table
+  NEW_FILE_BYTES = 64 << 10, // the disk space for a new database, its WAL and the WAL's index
 };
 
 static const char create_meta[] = "CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID";

@@ -202,7 +202,7 @@ void db_meta_remove(struct db *d, const char *name);
 void db_fatal(const struct db *d, const char *operation) __attribute__((noreturn));
 const char *db_advice(int code); // Returns what a user can do about an error code of SQLite.
 
-// Whether the process has too few descriptors left to open a database.
+// Returns true if the process has too few descriptors left to open a database.
 bool file_no_descriptors(void);
 // Opens the WAL of a database for reading, on any thread. Returns the descriptor, which the caller closes, or -1.
 int file_open_wal(const char *path);

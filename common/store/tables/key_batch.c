@@ -8,9 +8,9 @@
 #include "common/bson/doc.h"
 
 enum {
-  BATCH_BYTES = 128 << 10, // of documents; the last one may exceed it
+  BATCH_BYTES = 128 << 10, // the size of a batch's documents; the last one may exceed it
   MAX_DOCUMENT_BYTES = 256 << 10,
-  MAX_KEY_BYTES = 4 << 20, // of a batch, counted like index_keys.bytes
+  MAX_KEY_BYTES = 4 << 20, // the limit on a batch's keys, counted like index_keys.bytes
   MAX_PENDING = 16,        // the limit on the batches of all builds together
 };
 

@@ -76,7 +76,7 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
 // exceed their limit.
 static bool keys_without_verdict(const struct index_form *f, struct arena *a, const bson_t *doc,
                                  struct index_keys *keys) {
-  enum { CHEAP_BYTES = 32 << 10 }; // of the document, and of its keys
+  enum { CHEAP_BYTES = 32 << 10 }; // a document and its keys are cheap up to this size
   if (doc->len < CHEAP_BYTES && index_form_unfiltered_keys(a, f, doc, CHEAP_BYTES, keys)) return true;
   if (regex_filter_is_decided(f->regex_filter, doc)) return false;
   if (index_form_unfiltered_keys(a, f, doc, INDEX_KEYS_MAX_BYTES, keys)) return true;
