@@ -1,10 +1,11 @@
-// Dates as people write them. A text is read from left to right:
+// Parses the common textual forms of a date. A text is read from left to right:
 //
 //   day    2024-02-29, 2024/2/29, 2024:02:29, 2024-02, 99-01-02, 20240229, 2024-W09-4, 2024-Feb-29     year first
 //          2/29/2024, 2/29/24                                                                         as in the USA
 //          29-2-2024, 29.2.2024, 29.2.24, 29 Feb 2024, 29-Feb-24, 29/Feb/2024, Feb 29, 2024, Feb 2024
-//          before it the name of a weekday, to which the date then moves on; "Feb 29 10:11:12 2024"; "@1700000000"
-//   time   10:11, 10:11:12.345, 10.11.12, 101112, 10 PM, behind a blank, `T` or `:`
+//          "Feb 29 10:11:12 2024", "@1700000000"
+//          A weekday may precede the day, and the date then advances to that weekday.
+//   time   10:11, 10:11:12.345, 10.11.12, 101112, 10 PM, after a blank, `T` or `:`
 //   zone   Z, +02:00, +0200, +02, GMT+0200, and the abbreviations below
 #include <ctype.h>
 #include <stddef.h>
@@ -22,7 +23,7 @@ struct reader {
   bool zone, time;
 };
 
-// Up to `most` digits; returns how many there were.
+// Reads at most `most` digits, and returns how many it has read.
 static int digits(struct reader *r, int most, int *out) {
   int n = 0;
   for (*out = 0; n < most && isdigit((unsigned char)*r->at); n++) *out = *out * 10 + (*r->at++ - '0');
@@ -39,7 +40,7 @@ static bool take(struct reader *r, char c) {
   return true;
 }
 
-// The index of the name that stands here, whole or its first three letters, or -1.
+// Reads one of the names, in full or as its first three letters. Returns its index, or -1 if none is at this position.
 static int name_of(struct reader *r, const char *const *names, int n) {
   size_t len = 0;
   while (isalpha((unsigned char)r->at[len])) len++;
@@ -59,7 +60,7 @@ static bool month_name(struct reader *r) {
   return month >= 0;
 }
 
-// A year of two digits is one from 1970 to 2069.
+// Reads a year. A two-digit year lies between 1970 and 2069.
 static bool year(struct reader *r) {
   int value, n = digits(r, 4, &value);
   r->parts.year = n <= 2 ? value + (value < 70 ? 2000 : 1900) : value;
@@ -68,7 +69,7 @@ static bool year(struct reader *r) {
 
 // --- days ---
 
-// "Feb 29, 2024", "Feb 2024"; "Feb 29 10:11:12 2024" has its year behind the time.
+// Reads the rest of "Feb 29, 2024" or "Feb 2024". In "Feb 29 10:11:12 2024", the year follows the time instead.
 static bool month_first(struct reader *r) {
   int day;
   skip(r, " -.");
@@ -90,7 +91,7 @@ static bool month_first(struct reader *r) {
   return year(r);
 }
 
-// "2024-W09-4", behind the year and its dash.
+// Reads the part of an ISO week date such as "2024-W09-4" that follows the year and its dash.
 static bool iso_week(struct reader *r) {
   int week, day = 1;
   if (digits(r, 2, &week) != 2 || week > 53) return false;
@@ -104,7 +105,7 @@ static bool iso_week(struct reader *r) {
   return true;
 }
 
-// Behind four digits, or two: "-02-29", "/2/29", ":02:29", "-02", "-Feb-29", "-W09".
+// Reads the text after a year of four or two digits: "-02-29", "/2/29", ":02:29", "-02", "-Feb-29" or "-W09".
 static bool year_first(struct reader *r, int value, int n) {
   r->parts.year = n == 2 ? value + (value < 70 ? 2000 : 1900) : value;
   if (take(r, 'W')) return iso_week(r);
@@ -116,7 +117,8 @@ static bool year_first(struct reader *r, int value, int n) {
   return digits(r, 2, &r->parts.day) > 0 && !isdigit((unsigned char)*r->at);
 }
 
-// One or two digits first: "2/29/2024", "29-2-2024", "29.2.24", "29 Feb 2024", "29/Feb/2024", "99-01-02".
+// Reads a date that begins with one or two digits: "2/29/2024", "29-2-2024", "29.2.24", "29 Feb 2024", "29/Feb/2024" or
+// "99-01-02".
 static bool short_first(struct reader *r, int value, int n) {
   const char *start = r->at;
   skip(r, " -./");
@@ -146,7 +148,7 @@ static bool day(struct reader *r) {
   const char *start = r->at;
   bool negative = *r->at == '-' || *r->at == '+' ? *r->at++ == '-' : false;
   size_t n = strspn(r->at, "0123456789");
-  if (n == 8 || n == 14) { // and the time of 14 digits
+  if (n == 8 || n == 14) { // YYYYMMDD; with 14 digits, the caller reads the last six as the time
     digits(r, 4, &value);
     r->parts.year = value;
     digits(r, 2, &r->parts.month);
@@ -178,7 +180,7 @@ static bool half_of_day(struct reader *r) {
   return true;
 }
 
-// "10:11", "10:11:12.345", "10 PM", "101112"; `T10` needs no more.
+// Reads "10:11", "10:11:12.345", "10 PM" or "101112". After a `T`, the hour alone is also valid, as in "T10".
 static bool time_of_day(struct reader *r, bool after_t) {
   int fraction;
   r->time = true;
@@ -242,7 +244,7 @@ static bool has_sign(const char *at) {
   return *at == '+' || *at == '-';
 }
 
-// "+2", "+02", "+230", "+0230", "+2:30", "+023000", "+02:30:00".
+// Reads an offset such as "+2", "+02", "+230", "+0230", "+2:30", "+023000" or "+02:30:00".
 static bool zone_offset(struct reader *r) {
   int hours, minutes = 0, seconds = 0, sign = *r->at++ == '-' ? -1 : 1;
   if (!digits(r, strspn(r->at, "0123456789") == 3 ? 1 : 2, &hours)) return false;
@@ -269,7 +271,7 @@ bool date_read_zone(const char **at, int64_t *offset_ms) {
   return true;
 }
 
-// --- the whole ---
+// --- the whole text ---
 
 static bool since_1970(struct reader *r, int64_t *ms) {
   char *end;
@@ -289,7 +291,7 @@ static bool read_all(struct reader *r) {
   if (isdigit((unsigned char)*r->at) ? !time_of_day(r, t) : t) return false;
   skip(r, " ");
   if (r->parts.year == 0 && r->time && r->weekday >= 0 && isdigit((unsigned char)*r->at)) {
-    if (!year(r)) return false; // as ctime() writes it
+    if (!year(r)) return false; // in the format of ctime(), the year follows the time
     skip(r, " ");
   }
   if (*r->at && !zone(r)) return false;

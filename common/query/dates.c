@@ -2,7 +2,7 @@
 // years (the well-known method described by Howard Hinnant in "chrono-Compatible Low-Level Date Algorithms").
 #include "common/query/dates.h"
 
-enum { DAYS_PER_ERA = 146097, DAYS_TO_1970 = 719468 }; // since 0000-03-01
+enum { DAYS_PER_ERA = 146097, DAYS_TO_1970 = 719468 }; // the latter counts from 0000-03-01
 
 int64_t date_floor_div(int64_t a, int64_t b) {
   int64_t q = a / b;

@@ -1,4 +1,4 @@
-// The order in which documents of several sorted streams come out: a heap of the streams' next keys.
+// Merges sorted streams with a heap of their next keys. See merge.h.
 #include "common/query/merge.h"
 
 #include "common/base/heap.h"

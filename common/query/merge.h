@@ -1,7 +1,7 @@
-// The order in which documents of several sorted streams come out: a heap of the streams' next keys.
+// Merges several sorted streams of documents with a heap of their next keys.
 //
-// Pure: knows keys and numbers of streams only. Equal keys come out in the order of the streams' numbers, so that a
-// merge of the same streams is the same every time.
+// The heap stores only keys and stream numbers. Equal keys come out in the order of their stream numbers, so that
+// merging the same streams always gives the same order.
 #ifndef SHARDLET_QUERY_MERGE_H
 #define SHARDLET_QUERY_MERGE_H
 
@@ -11,12 +11,12 @@
 struct merge;
 
 struct merge *merge_new(struct arena *a, size_t n_streams);
-// A stream's next key; the bytes must stay until it is taken. A stream is in at most once.
+// Adds a stream's next key, whose bytes must stay valid until it is taken. A stream may have only one key in the heap.
 void merge_put(struct merge *m, size_t stream, struct key key);
 size_t merge_count(const struct merge *m);
-// The stream whose document is next. The merge must not be empty.
+// Returns the stream whose document comes next. The merge must not be empty.
 size_t merge_first(const struct merge *m);
-// Takes that stream out: it is put in again with its following document.
+// Removes that stream's key. The caller then adds the key of the stream's next document.
 void merge_take(struct merge *m);
 
 #endif

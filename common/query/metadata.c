@@ -11,8 +11,8 @@ void metadata_forget(struct metadata *m) {
   for (size_t i = 0; i < META_KINDS; i++) m->value[i] = value_missing();
 }
 
-// The last field with a kind's name is the metadata. If the document has such a field of its own and there is no value,
-// an undefined one protects it.
+// Readers take the last field with a kind's name as the metadata. If the document has its own field of that name and
+// there is no metadata, an undefined value is appended, so that the document's field is not mistaken for metadata.
 void metadata_write(const struct metadata *m, bson_t *to) {
   for (size_t i = 0; i < META_KINDS; i++) {
     if (m->asked[i] && !value_is_missing(&m->value[i]))

@@ -1,7 +1,7 @@
-// What a query says of a document besides its fields: {$meta: 'textScore'} and the like.
+// The metadata that a query computes for a document, which expressions such as {$meta: 'textScore'} read.
 //
-// One of these goes with the variables of a pipeline or projection. Whoever gives the documents fills it for each; so a
-// stage that holds documents back keeps their metadata with them.
+// The variables of each pipeline or projection have one struct metadata. The source of the documents fills it for each
+// document, so a stage that buffers documents must store their metadata with them.
 #ifndef SHARDLET_QUERY_METADATA_H
 #define SHARDLET_QUERY_METADATA_H
 
@@ -12,25 +12,28 @@
 enum metadata_kind { META_SCORE, META_DISTANCE, META_PLACE, META_SORT_KEY, META_INDEX_KEY, META_KINDS };
 
 struct metadata {
-  bool given[META_KINDS];         // the query has it: expressions that ask for another one are refused
-  bool asked[META_KINDS];         // some expression asked
-  bson_value_t value[META_KINDS]; // of the present document; BSON_TYPE_EOD: it has none
+  bool given[META_KINDS];         // the query provides this kind; an expression that asks for another kind is rejected
+  bool asked[META_KINDS];         // an expression has asked for this kind
+  bson_value_t value[META_KINDS]; // the current document's values; BSON_TYPE_EOD if it has none
 };
 
-// A bit for each kind that is asked for; m may be NULL.
+// Returns a bit for each kind that an expression has asked for. `m` may be NULL.
 static inline int metadata_asked(const struct metadata *m) {
   return m ? m->asked[META_SCORE] << META_SCORE | m->asked[META_DISTANCE] << META_DISTANCE |
                  m->asked[META_PLACE] << META_PLACE | m->asked[META_SORT_KEY] << META_SORT_KEY |
                  m->asked[META_INDEX_KEY] << META_INDEX_KEY
            : 0;
 }
-void metadata_forget(struct metadata *m); // the present document has none
+void metadata_forget(struct metadata *m); // Clears the values of the current document.
 
-// Those that are asked for as fields, to be kept or sent. What is read borrows from the document.
+// Appends the requested kinds as fields, so that they can be stored or sent. The values that metadata_read() and
+// metadata_take() restore point into the document.
 void metadata_write(const struct metadata *m, bson_t *to);
-const bson_t *metadata_written(const struct metadata *m, struct arena *a); // by themselves; NULL: none is asked for
-void metadata_read(struct metadata *m, const bson_t *from);                // from NULL: does nothing
-const bson_t *metadata_take(struct metadata *m, struct arena *a, const bson_t *from); // reads; gives the other fields
+// Returns a document with only those fields, or NULL if no kind is requested.
+const bson_t *metadata_written(const struct metadata *m, struct arena *a);
+void metadata_read(struct metadata *m, const bson_t *from); // Does nothing if `from` is NULL.
+// Works like metadata_read(), and returns a document with the other fields.
+const bson_t *metadata_take(struct metadata *m, struct arena *a, const bson_t *from);
 bson_value_t metadata_field(const bson_t *from, enum metadata_kind kind);
 
 #endif

@@ -22,7 +22,7 @@ struct parser {
   bool decided; // the mode is fixed by a field other than _id
   bool id_excluded;
   bool id_included;
-  bool elem_match; // goes with either mode, and alone includes
+  bool elem_match; // has an $elemMatch, which fits either mode and by itself implies inclusion
   struct error *err;
 };
 
@@ -40,7 +40,7 @@ struct projection_node *projection_child(const struct projection_node *n, const 
   return NULL;
 }
 
-// Of many children each is found by a map: a projection may have 100,000 fields.
+// Indexes the children in a map once there are many, because a projection may have 100,000 fields.
 static void remember_place(struct arena *a, struct projection_node *n, size_t i) {
   enum { MANY = 16 };
   if (i + 1 < MANY) return;
@@ -54,7 +54,7 @@ static void remember_place(struct arena *a, struct projection_node *n, size_t i)
 }
 
 static struct projection_node *add_child(struct parser *p, struct projection_node *to, const char *name, size_t len) {
-  if ((to->n & (to->n + 1)) == 0) { // full at every 2^k - 1
+  if ((to->n & (to->n + 1)) == 0) { // the array is full whenever n is 2^k - 1
     struct projection_node **grown = arena_alloc(p->arena, (2 * to->n + 1) * sizeof(struct projection_node *));
     if (to->n) memcpy(grown, to->children, to->n * sizeof(struct projection_node *));
     to->children = grown;
@@ -78,7 +78,7 @@ static bool collision(struct parser *p, const char *path, const char *at, const 
   return error_set(p->err, 31249, "Path collision at %s remaining portion %s", path, rest);
 }
 
-// The leaf for a dotted path below `from`; paths may not lead through or to what was named before.
+// Creates the leaf for a dotted path below `from`. Fails if the path collides with an earlier one.
 static struct projection_node *leaf_at(struct parser *p, struct projection_node *from, const char *path) {
   if (!path_check(path, p->err)) return NULL;
   for (const char *at = path;;) {
@@ -96,7 +96,7 @@ static struct projection_node *leaf_at(struct parser *p, struct projection_node 
   }
 }
 
-// Fixes the mode by the first field that speaks for one, and refuses what speaks for the other.
+// Sets the mode from the first field that includes or excludes, and rejects a later field of the opposite mode.
 static bool decide(struct parser *p, enum projection_mode mode, const char *path) {
   if (!p->decided) {
     p->decided = true;
@@ -151,7 +151,7 @@ static bool add_computed(struct parser *p, struct projection_node *from, const c
 
 // --- find's own operators ---
 
-// {$slice: n} or [skip, limit]; false: it is written as the expression's arguments.
+// Reads {$slice: n} or {$slice: [skip, limit]}. Returns false for any other form, which is then the $slice expression.
 static bool read_slice(const bson_value_t *arg, int64_t *skip, int64_t *limit) {
   bson_iter_t it;
   *skip = 0;
@@ -176,7 +176,8 @@ static bool add_slice(struct parser *p, struct projection_node *from, const char
   return true;
 }
 
-// A $slice whose path collides is tried as the expression, and refused for the first fault of that one's form.
+// If the path of a $slice collides, the operator is parsed as the expression, and the first error in that form is
+// reported.
 static bool refuse_slice(struct parser *p, struct projection_node *from, const char *path, const char *full,
                          const bson_value_t *v) {
   p->vars->fails_late = true;
@@ -234,13 +235,13 @@ static bool add_positional(struct parser *p, struct projection_node *from, const
 static bool add_field(struct parser *p, struct projection_node *from, const char *path, const char *full,
                       const bson_value_t *v);
 
-// {a: {b: 1, c: 0}} speaks of a.b and a.c.
+// Adds the fields of a nested specification. For example, {a: {b: 1, c: 0}} refers to a.b and a.c.
 static bool add_nested(struct parser *p, struct projection_node *from, const char *path, const char *full,
                        const bson_value_t *v) {
   size_t n = 0;
   struct projection_node *node = from;
   if (!path_check(path, p->err)) return false;
-  for (const char *at = path; *at;) { // the inner node, which several fields may share
+  for (const char *at = path; *at;) { // find or create the inner node, which several fields may share
     size_t len = strcspn(at, ".");
     struct projection_node *child = projection_child(node, at, len);
     if (child && child->kind != NODE_NESTED) return collision(p, full, full, NULL);
@@ -255,7 +256,7 @@ static bool add_nested(struct parser *p, struct projection_node *from, const cha
   return n || error_set(p->err, 51270, "Invalid empty sub-projection: %s", path);
 }
 
-// What the query says of the document stands beside whatever else a projection does.
+// Adds a $meta field. Unlike other computed fields, it can be combined with either mode.
 static bool add_meta(struct parser *p, struct projection_node *from, const char *path, const char *full,
                      const bson_value_t *v) {
   bool included = !p->find && p->out->mode != PROJECT_ADD && !(p->decided && p->out->mode == PROJECT_EXCLUDE);
@@ -327,7 +328,7 @@ static bool add_field(struct parser *p, struct projection_node *from, const char
   return add_computed(p, from, path, full, v);
 }
 
-// Whether a computed field is at or below the node.
+// Sets `adds` in each node that is or contains a computed field, and returns that flag.
 static bool mark_adds(struct projection_node *n) {
   n->adds = n->kind == NODE_COMPUTED || n->kind == NODE_ELEM_MATCH;
   for (size_t i = 0; i < n->n; i++) n->adds |= mark_adds(n->children[i]);
@@ -340,7 +341,8 @@ static bool parse_fields(struct parser *p, struct error *err) {
     if (!add_field(p, p->out->root, path, path, bson_iter_value(&it))) return false;
   }
   if (!p->decided && p->out->mode != PROJECT_ADD) {
-    // Only _id was spoken of, or $slice, which keeps everything else.
+    // No field has fixed the mode. An included _id or an $elemMatch implies inclusion. Otherwise, as with $slice alone,
+    // all other fields are kept.
     p->out->mode = p->id_included || p->elem_match ? PROJECT_INCLUDE : PROJECT_EXCLUDE;
   }
   bool mentions_id = p->id_excluded || p->id_included || projection_child(p->out->root, "_id", 3);

@@ -1,5 +1,5 @@
-// Projections of find, findAndModify and $project's simple forms: inclusion, exclusion, computed fields, $slice,
-// $elemMatch, positional `$`. ($meta is refused; {$meta: "sortKey"} is the caller's.)
+// Projections of find, findAndModify and the simple forms of $project: inclusion, exclusion, computed fields, $slice,
+// $elemMatch, the positional `$` and $meta. The find command handles {$meta: "sortKey"} itself.
 #ifndef SHARDLET_QUERY_PROJECTION_H
 #define SHARDLET_QUERY_PROJECTION_H
 
@@ -7,18 +7,20 @@
 
 struct projection;
 
-// `find`: find's rules (positional, $slice, $elemMatch allowed, {} gives all); otherwise $project's. m: the query, for
-// `$`; may be NULL. err: Location31253, 31254 (inclusion and exclusion mixed), 31249, 31250 (path collisions)...
+// Parses a projection. If `find` is set, it follows the rules of find, which allow the positional `$`, $slice and
+// $elemMatch, and in which {} keeps all fields. Otherwise it follows those of $project. `m` is the query for `$`, and
+// it may be NULL. Errors include Location31253 and 31254 for mixing inclusion and exclusion, and 31249 and 31250 for
+// path collisions.
 struct projection *projection_parse(struct arena *a, const bson_t *spec, bool find, const struct match *m,
                                     const struct match_options *o, struct error *err);
 // Appends the projected fields to *out (initialised, empty).
 bool projection_apply(const struct projection *p, struct arena *scratch, const bson_t *doc, bson_t *out,
                       struct error *err);
-// Whether it has a positional `$`, which speaks of the document that the query matched.
+// Returns true if the projection has a positional `$`, which refers to the document that the query matched.
 bool projection_is_positional(const struct projection *p);
-// Whether it has expressions or conditions, which may take long.
+// Returns true if the projection has expressions or conditions, whose evaluation may take long.
 bool projection_evaluates(const struct projection *p);
-// Whether only fields of `pattern` are needed (a covered query).
+// Returns true if the projection needs only fields of `pattern`, so that an index can cover the query.
 bool projection_covered_by(const struct projection *p, const bson_t *pattern);
 
 #endif

@@ -1,7 +1,7 @@
 // Applies projections to documents.
 //
-// Fields of the document come first, in their own order; computed fields that it has not come behind them, in the order
-// of the specification. Below an array a nested projection applies to each element that is a document.
+// The document's fields come first, in their original order. New computed fields follow in the order of the
+// specification. Below an array, a nested projection applies to each element that is a document.
 #include <string.h>
 
 #include "common/bson/doc_array.h"
@@ -14,7 +14,7 @@
 struct application {
   const struct projection *p;
   struct arena *scratch;
-  const bson_t *doc; // what expressions see
+  const bson_t *doc; // the document against which expressions are evaluated
   struct error *err;
   struct buf *out;
   bool *too_deep;    // may be NULL
@@ -64,7 +64,7 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
   return true;
 }
 
-// --- arrays cut down ---
+// --- $slice and $elemMatch ---
 
 static bson_value_t elements_from(struct application *x, const bson_value_t *array, int64_t first, int64_t count) {
   struct bson_array kept = {.bson = arena_bson(x->scratch)};
@@ -80,7 +80,7 @@ static bson_value_t elements_from(struct application *x, const bson_value_t *arr
 static bson_value_t apply_slice(struct application *x, const struct projection_node *n, const bson_value_t *v) {
   if (!value_is_array(v) || x->nested_arrays) return *v;
   int64_t size = (int64_t)value_count(v), first = n->skip, count = n->limit;
-  if (count < 0) { // the last ones; "[skip, limit]" has no negative limit
+  if (count < 0) { // take the last elements; the form [skip, limit] has no negative limit
     first = count <= -size ? 0 : size + count;
     count = size;
   } else if (first < 0) {
@@ -89,7 +89,7 @@ static bson_value_t apply_slice(struct application *x, const struct projection_n
   return elements_from(x, v, first, count);
 }
 
-// The first element that matches, as an array of one; nothing when none does.
+// Appends an array with only the first matching element. Appends nothing if no element matches.
 static bool append_elem_match(struct application *x, const struct projection_node *n, const bson_value_t *v) {
   if (!value_is_array(v)) return true;
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
@@ -182,7 +182,7 @@ static bool apply_document(struct application *x, const struct projection_node *
 
 // --- the positional operator ---
 
-// The value with the first array on the path cut down to the element that the query matched.
+// Copies the value, and reduces the first array on the path to the element that the query matched.
 static bool cut_down(struct application *x, const char *path, int position, const bson_value_t *v, bson_value_t *out) {
   *out = *v;
   if (value_is_array(v)) {
@@ -219,7 +219,7 @@ bool projection_build(const struct projection *p, struct arena *scratch, const b
   }
   if (!apply_document(&x, p->root, &whole)) return false;
   *out = arena_bson_view(scratch, x.out->data, x.out->len);
-  // Conditions that the budget ended are simply false: it says so once more.
+  // A condition that the budget has interrupted just returns false, so check the budget again to report the error.
   return budget_spend(p->budget, 1, err);
 }
 

@@ -12,12 +12,12 @@ enum projection_mode {
 };
 
 enum projection_kind {
-  NODE_NESTED, // speaks of fields below this one
+  NODE_NESTED, // has children for the fields below this one
   NODE_INCLUDE,
   NODE_EXCLUDE,
   NODE_COMPUTED,
   NODE_SLICE,
-  NODE_ELEM_MATCH, // the first element that matches; behind the other fields where only named ones are kept
+  NODE_ELEM_MATCH, // the first matching element; in an inclusion, it follows the other fields
 };
 
 struct projection_node {
@@ -25,11 +25,11 @@ struct projection_node {
   enum projection_kind kind;
   struct expression *expr;           // COMPUTED
   const struct match *match;         // ELEM_MATCH: a condition on one element
-  int64_t skip, limit;               // SLICE: limit < 0: the last -limit
+  int64_t skip, limit;               // SLICE: a negative limit selects that many elements from the end
   struct projection_node **children; // NESTED, in the order of the specification
   size_t n;
-  size_t place;       // among its parent's children
-  struct map *places; // of the children by name; NULL while there are few
+  size_t place;       // the node's position among its parent's children
+  struct map *places; // finds the children by name; NULL while there are few
   uint64_t hashes;    // has the bit field_name_hash() of each child's name
   bool keeps_depth;   // COMPUTED: as a top-level field, the value is too deep only if the document already is
   bool adds;          // a computed field is at or below this node
@@ -52,12 +52,12 @@ struct projection_node *projection_child(const struct projection_node *n, const 
 bool projection_build(const struct projection *p, struct arena *scratch, const bson_t *doc, const bson_t *passed_on,
                       const bson_t **out, bool *too_deep, struct error *err);
 
-// $addFields, $set.
+// Parses the specification of $addFields or $set.
 struct projection *projection_parse_add(struct arena *a, const bson_t *spec, struct variables *vars, struct error *err);
-// $project, with the pipeline's variables.
+// Parses the specification of $project, with the pipeline's variables.
 struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,
                                           struct error *err);
-// $unset: a name or an array of names.
+// Parses the argument of $unset, which is a name or an array of names.
 struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct variables *vars,
                                           struct error *err);
 

@@ -9,9 +9,8 @@
 #include "common/base/memory.h"
 #include "common/query/regex_wide.h"
 
-// PCRE2 cannot be interrupted while it matches, but where it calls out. Callouts cost as much as the matching itself,
-// so only what may take long is compiled with them: a search through much text, and one that backtracked much without
-// them.
+// PCRE2 can be interrupted only at callouts, which cost as much as the matching itself. They are therefore used only
+// for searches that may take long: in a long text, or after a search without them has backtracked too much.
 enum { BRIEF_BYTES = 1024, BRIEF_LIMIT = 5000 };
 // The limit applies to each start position, and each item of the pattern can walk the rest of the text from there.
 enum { BRIEF_STEPS = 1 << 27 };
@@ -21,7 +20,7 @@ enum { BRIEF_STEPS = 1 << 27 };
 enum { JIT_AFTER_SEARCHES = 256, JIT_PATTERN_BYTES = 256, JIT_PATTERNS = 64 };
 static atomic_int jit_patterns;
 
-enum { MAX_PATTERN_BYTES = 32764 }; // MongoDB's
+enum { MAX_PATTERN_BYTES = 32764 }; // MongoDB's limit
 
 enum { SHARED_GROUPS = 32 };
 
@@ -107,7 +106,8 @@ struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, co
   return r;
 }
 
-// Called before each item of the pattern. What has matched so far may have been walked over since the last time.
+// Called before each item of the pattern. It spends for the whole match so far, because PCRE2 may have scanned that
+// text since the last callout.
 static int on_callout(pcre2_callout_block *block, void *ctx) {
   enum { BYTES_A_UNIT = 64 };
   size_t walked = block->current_position > block->start_match ? block->current_position - block->start_match : 0;
@@ -193,7 +193,7 @@ static bool is_ascii(const char *text, size_t len) {
 
 static int search_narrow(struct regex *r, const char *text, size_t len, size_t start, struct budget *b,
                          uint32_t match_limit) {
-  // Behind the first search of a text it is known to be UTF-8.
+  // Skip the check for valid UTF-8 if the text is ASCII, or if an earlier search has checked it.
   uint32_t options = start || is_ascii(text, len) ? PCRE2_NO_UTF_CHECK : 0;
   if (match_limit != BRIEF_LIMIT) options |= PCRE2_NO_JIT; // machine code counts differently against the limit
   pcre2_match_data *data = take_match_data(r);
@@ -248,10 +248,10 @@ static int search_without_backtracking(struct regex *r, const char *text, size_t
 static int conclude(int rc, struct budget *b, struct error *err) {
   if (rc >= 0) return 1;
   if (rc == PCRE2_ERROR_NOMATCH) return 0;
-  // Text that is not UTF-8 (stored so long ago, or by somebody else) matches nothing.
+  // A stored text that is not valid UTF-8 matches nothing.
   if (rc <= PCRE2_ERROR_UTF8_ERR1 && rc >= PCRE2_ERROR_UTF8_ERR21) return 0;
   if (rc == PCRE2_ERROR_CALLOUT) {
-    (void)budget_spend(b, 0, err); // says why
+    (void)budget_spend(b, 0, err); // sets the budget's error
     return -1;
   }
   char why[128];
@@ -292,7 +292,7 @@ static bool is_quantifier(char c) {
   return c == '*' || c == '?' || c == '+' || c == '{';
 }
 
-// The literal character that starts at *p, moved behind it. false: something else starts there.
+// Reads the literal character at *p, and advances *p. Returns false if the pattern has anything else there.
 static bool literal_at(const char **p, const char *end, char *c) {
   if (**p == '\\') {
     if (*p + 1 >= end) return false;

@@ -10,24 +10,27 @@
 
 struct regex;
 
-// options: letters of "imsxu". Belongs to the arena. err: Location51091 (pattern), Location51108 (options).
+// Compiles a pattern into memory that the arena owns. `options` consists of the letters "imsxu". Fails with
+// Location51091 for an invalid pattern, and with Location51108 for invalid options.
 struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, const char *options, struct error *err);
 
 // Prevents the compilation to machine code, which reaches PCRE2's limits on other texts. The result of a search then does
 // not depend on the number of earlier searches. Call it before the first search.
 void regex_keep_interpreted(struct regex *r);
 
-// Searches text[start..len); start > 0 only after a search from 0 in the same text. 1: found, 0: not found, -1: it
-// could not be decided: too much backtracking (err Location51156), or the budget ended it (err is the budget's). b
-// NULL: no budget. Not to be called on one regex from two threads, nor while another call looks up.
+// Searches text[start..len). `start` may be above 0 only after a search of the same text from 0. Returns 1 for a match
+// and 0 for none. Returns -1 if the search has backtracked too much (Location51156), or if the budget has ended it with
+// its own error. `b` may be NULL. Searches with one regex must not overlap, either on two threads or while one of them
+// yields.
 int regex_search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b, struct error *err);
 
 // Decides whether a text matches, with the results of regex_search(). If backtracking reaches its limit, a second
 // algorithm decides for most patterns. The groups are undefined afterwards.
 int regex_test(struct regex *r, const char *text, size_t len, struct budget *b, struct error *err);
 
-// After a successful search: group i's place in the text (0 = the whole match). false: the group took no part.
-size_t regex_group_count(const struct regex *r); // without the whole match
+// After a successful search, regex_group() gives the offsets of group i in the text, where group 0 is the whole match.
+// It returns false if the group did not take part in the match.
+size_t regex_group_count(const struct regex *r); // Does not count the whole match.
 bool regex_group(const struct regex *r, size_t i, size_t *from, size_t *to);
 
 // The literal text that every matching string must start with, "" when there is none (its length is *len). *exact: a

@@ -8,7 +8,7 @@
 #include "common/bson/doc_array.h"
 #include "common/query/type_names.h"
 
-// words: each with a space before and behind it.
+// Each word in `words` must have a space before and after it.
 static bool among(const char *words, const char *name) {
   size_t len = strlen(name);
   for (const char *at = words; len && (at = strstr(at + 1, name));)
@@ -24,7 +24,7 @@ static const char *text_of(const bson_iter_t *it) {
   return BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, NULL) : "";
 }
 
-// As an array if `like` is one.
+// Appends `content` as an array if `like` is an array, and otherwise as a document.
 static void append_like(bson_t *out, const char *name, const bson_iter_t *like, const bson_t *content) {
   if (BSON_ITER_HOLDS_ARRAY(like))
     doc_append_array(out, name, content);
@@ -60,7 +60,7 @@ static void verbatim(struct arena *a, const bson_iter_t *it, bson_t *out) {
   doc_append_iter(out, NULL, it);
 }
 
-// Of a document or an array, part by part.
+// Appends the shape of a document or an array, by applying `part` to each of its elements.
 static void each(struct arena *a, const bson_iter_t *it, shaper *part, bson_t *out) {
   bson_iter_t inner;
   if (!enter(it, &inner)) {
@@ -232,7 +232,7 @@ void shape_of_command(struct arena *a, const char *db, const bson_t *command, bs
     if (doc_get(command, fields[i].name, &it)) fields[i].shape(a, &it, out);
 }
 
-// --- other names ---
+// --- renaming ---
 
 static bool is_value_shape(const char *text) {
   static const char kinds[] =
@@ -240,7 +240,7 @@ static bool is_value_shape(const char *text) {
   return !strcmp(text, "[]") || !strncmp(text, "?array<", 7) || (*text == '?' && among(kinds, text + 1));
 }
 
-// "a.b", "$a.b", "$$variable.a"; the system's variables, as $$ROOT, stay.
+// Renames the components of "a.b", "$a.b" or "$$variable.a". System variables such as $$ROOT keep their names.
 static const char *rename_path(struct arena *a, const char *path, const struct shape_names *names) {
   struct buf out __attribute__((cleanup(buf_cleanup))) = {0};
   size_t kept = strspn(path, "$");
@@ -254,7 +254,8 @@ static const char *rename_path(struct arena *a, const char *path, const struct s
   return arena_strdup(a, buf_str(&out));
 }
 
-// Whether the fields of this one's document are words of the language. Where that is not sure they count as names.
+// Returns true if the field names in this operator's argument are keywords. In case of doubt, they are treated as the
+// user's names.
 static bool has_keywords(const char *name) {
   return among(
       " $lookup $graphLookup $unionWith $merge $out $unwind $geoNear $densify $fill $setWindowFields $bucket "

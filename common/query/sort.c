@@ -30,7 +30,7 @@ static bool parse_direction(struct arena *a, const bson_iter_t *at, bool *descen
   if (!value_is_number(v)) {
     return error_set(err, 15974, "Illegal key in $sort specification: %s: %s", bson_iter_key(&it), value_text(a, v));
   }
-  int64_t n = value_i64(v); // 1.5 is 1
+  int64_t n = value_i64(v); // truncates, so 1.5 counts as 1
   if (n != 1 && n != -1) {
     return error_set(err, 15975, "$sort key ordering must be 1 (for ascending) or -1 (for descending)");
   }
@@ -91,11 +91,12 @@ void sort_collate(struct sort *s, const struct collation *c) {
 
 enum { EMPTY_DOCUMENT = 5 }; // bytes
 
-// Where the walk to a field's value stands: at `value`, with `rest` of the path to go (NULL: arrived).
+// The position of the walk along one field's path. It is at `value`, and `rest` is the remaining path, or NULL at the
+// end.
 struct cursor {
   const char *rest;
   bson_value_t value;
-  bool picked; // by its index from an array: an array itself, it is a value like any other, not looked through
+  bool picked; // the value was selected by an array index, so it is not expanded even if it is an array
 };
 
 static void arrive(struct cursor *c, bson_value_t v) {
@@ -103,7 +104,7 @@ static void arrive(struct cursor *c, bson_value_t v) {
   c->rest = NULL;
 }
 
-// Whether one of the array's documents has the field, whose name is the index of an element, too.
+// Returns true if a document in the array has a field with this name, which is also the index of an element.
 static bool is_ambiguous(const bson_value_t *array, const char *name, size_t len) {
   bson_iter_t field;
   for (bson_iter_t it = value_elements(array); bson_iter_next(&it);) {
@@ -113,8 +114,8 @@ static bool is_ambiguous(const bson_value_t *array, const char *name, size_t len
   return false;
 }
 
-// Walks through documents until the path's end, a dead end (null), or an array that is to be looked through. A numeric
-// component indexes into an array: returns the first such one, or NULL.
+// Walks through documents until the path ends, a field is missing (which gives null), or an array must be expanded. A
+// numeric component indexes into an array. Returns the first array that was indexed, or NULL.
 static const uint8_t *walk(struct cursor *c, bool *ambiguous) {
   const uint8_t *indexed = NULL;
   while (c->rest) {
@@ -159,7 +160,7 @@ static bool is_same_place(const bson_value_t *a, const bson_value_t *b) {
 }
 
 struct search_field {
-  // A field outside an inner array comes again with each of its elements, so its last comparison is kept.
+  // A field outside an inner array is compared again for each element of that array, so its last comparison is cached.
   bson_value_t last;
   int order;
   // Under a collation, comparing with a long string can read all of it each time, so sort keys are compared instead.
@@ -208,7 +209,8 @@ static bool stands_at_array(const struct cursor *c) {
   return value_is_array(&c->value) && (c->rest ? *c->rest != 0 : !c->picked);
 }
 
-// Walks on with every path. Each meets one array first, or none: to enter it, or to take one element of it.
+// Advances every path. All paths that meet an array, either to expand it or to index into it, must meet the same one
+// first.
 static enum sort_key_fault walk_all(const struct sort *s, struct cursor *at, const bool *is_element) {
   const uint8_t *first = NULL;
   bool ambiguous = false, parallel = false;
@@ -253,7 +255,7 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
       if (!value_is_array(&at[i].value) || at[i].value.value.v_doc.data != array) continue;
       next[i].value = *bson_iter_value(&it);
       next[i].picked = false;
-      // A path that goes on does not look through arrays within the array.
+      // A path that continues does not descend into nested arrays.
       if (next[i].rest && value_is_array(&next[i].value)) arrive(&next[i], value_null());
       element[i] = !next[i].rest; // a path that continues may still end at an array, which is then expanded
     }

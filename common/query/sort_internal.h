@@ -21,7 +21,7 @@ struct sort {
   struct sort_field *fields;
   size_t n;
   const struct collation *collation;
-  struct metadata *metadata; // of the document whose key is made; NULL = there is none
+  struct metadata *metadata; // the metadata of the current document; NULL if there is none
 };
 
 enum sort_key_fault {
@@ -30,7 +30,7 @@ enum sort_key_fault {
   SORT_KEY_AMBIGUOUS, // "a.0" is an element of an array and a field of its documents
 };
 
-// The document's key as borrowed values; it is made all the same when there is a fault.
+// Computes the document's key as values that point into it. The key is complete even if a fault is returned.
 enum sort_key_fault sort_key_of(const struct sort *s, const bson_t *doc, bson_value_t *key);
 
 #endif

@@ -1,5 +1,5 @@
-// Sorts documents: all of them, or (with a limit) the first few, which are kept in a heap meanwhile. Whenever the
-// memory is full, what it holds goes to disk as a sorted run; in the end the runs are merged, a block at a time.
+// Sorts documents. With a limit, it keeps only the first documents, in a heap. Whenever the memory is full, its
+// contents are written to disk as a sorted run. The runs are finally merged, one block at a time.
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,10 +14,11 @@
 #include "common/query/values.h"
 
 struct entry {
-  uint8_t *bytes;  // of memory_resize(): the key, the document, and its metadata as another if they are kept
-  uint64_t prefix; // of the key; it decides most comparisons without a cache miss
+  // The key, the document, and a further document with its metadata if they are kept. memory_resize() allocates them.
+  uint8_t *bytes;
+  uint64_t prefix; // the start of the key, which decides most comparisons without a cache miss
   uint32_t key_len, value_len;
-  uint64_t at; // order of arrival, so that equal keys keep it
+  uint64_t at; // the order of arrival, which keeps the sort stable
 };
 
 struct sorter {
@@ -29,7 +30,7 @@ struct sorter {
   uint64_t arrived;
   size_t bytes;
   struct arena *arena;
-  struct spill *spill, in_memory; // the latter unless it is given another
+  struct spill *spill, in_memory; // `spill` points to `in_memory` unless the caller sets another
   struct runs *runs;              // NULL: all is in memory
   enum { ADDING, FINISHED, MERGING, MERGED } state;
   size_t merged;  // how many documents came back from the runs
@@ -123,7 +124,7 @@ bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err) {
 }
 
 bool sorter_excludes(const struct sorter *x, struct key prefix) {
-  // What arrives later than an equal one is behind it.
+  // The sort is stable, so a later document with an equal key would be dropped too.
   return x->limit && x->n == x->limit &&
          compare_bytes(prefix.data, prefix.len, x->entries->bytes, x->entries->key_len) >= 0;
 }

@@ -1,4 +1,4 @@
-// Stages that make one document of each.
+// The stages that transform each document. See transform.h.
 #include "common/query/transform.h"
 
 #include <string.h>
@@ -8,8 +8,8 @@
 #include "common/query/values.h"
 
 struct transform {
-  const struct projection *projection; // or
-  const struct expression *root;       // the new document
+  const struct projection *projection; // NULL if `root` is set
+  const struct expression *root;       // computes the replacement document
   const char *stage;
 };
 

@@ -1,5 +1,5 @@
-// Stages that make one document of each: $project, $addFields and $set, $unset, $replaceRoot and $replaceWith.
-// Pipelines run them, and so do updates that are pipelines.
+// The stages that transform each document: $project, $addFields and $set, $unset, $replaceRoot and $replaceWith. Both
+// aggregations and update pipelines use them.
 #ifndef SHARDLET_QUERY_TRANSFORM_H
 #define SHARDLET_QUERY_TRANSFORM_H
 
@@ -10,8 +10,9 @@ struct transform;
 bool transform_is_stage(const char *name);
 struct transform *transform_parse(struct arena *a, const char *stage, const bson_value_t *spec, struct variables *vars,
                                   struct error *err);
-const struct projection *transform_projection(const struct transform *t); // NULL: it replaces the document
-// *out belongs to scratch.
+// Returns NULL if the stage replaces the whole document.
+const struct projection *transform_projection(const struct transform *t);
+// Transforms a document. *out is allocated from `scratch`.
 bool transform_apply(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
                      struct error *err);
 // Works like transform_apply(). A projection takes the unchanged fields from `passed_on`, which is `doc` or a part of it.

@@ -7,11 +7,12 @@
 
 const char *type_name(bson_type_t type); // "double", "object"...; "missing" for BSON_TYPE_EOD
 
-// The type of an alias or of a number as used by $type ("string", 2, -1 for MinKey). "number" is not one type: false.
+// These functions find the type for an alias or a number of $type, such as "string", 2, or -1 for MinKey. They return
+// false for "number", which is not a single type.
 bool type_from_name(const char *name, bson_type_t *out);
 bool type_from_number(int64_t number, bson_type_t *out);
 
-// A set of types: one bit each.
+// Returns the bit that stands for a type in a set of types.
 uint32_t type_bit(bson_type_t type);
 uint32_t type_bits_number(void); // int, long, double, decimal
 

@@ -1,5 +1,6 @@
-// The files of the system's zone database (TZif, RFC 9636): instants at which a place's offset changed, and behind the
-// last of them a rule, the text of a POSIX TZ variable: "CET-1CEST,M3.5.0,M10.5.0/3".
+// Reads the files of the system's time zone database (TZif, RFC 9636). A file lists the instants at which a zone's
+// offset changed. For later times, it has a rule in the syntax of the POSIX TZ variable, such as
+// "CET-1CEST,M3.5.0,M10.5.0/3".
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,23 +20,25 @@ enum {
 // The day of a year on which clocks are changed, and the second of that day, in the local time before the change.
 struct change_day {
   enum { BY_WEEKDAY, BY_DAY, BY_DAY_WITHOUT_LEAP } kind;
-  int month, week, day; // BY_WEEKDAY: the week'th (5: last) such weekday; else `day` of the year, from 0 or from 1
+  // BY_WEEKDAY selects the weekday `day` in week `week` of the month, where week 5 is the last. Otherwise `day` is the
+  // day of the year, counted from 0 or from 1.
+  int month, week, day;
   int64_t second;
 };
 
 struct rule {
   int64_t standard, summer; // offsets in seconds
   bool has_summer;
-  struct change_day begin, end; // of the summer
+  struct change_day begin, end; // the start and end of daylight saving time
 };
 
 struct zone_rules {
   size_t n;
   int64_t first;   // the offset before all changes
   int64_t *at;     // ascending instants in seconds
-  int32_t *offset; // from at[i] on
+  int32_t *offset; // offset[i] applies from at[i] on
   bool has_rule;
-  struct rule rule; // from the last change on
+  struct rule rule; // applies after the last change
 };
 
 static int64_t big_endian(const uint8_t *p, size_t size) {
@@ -44,7 +47,7 @@ static int64_t big_endian(const uint8_t *p, size_t size) {
   return size == 4 ? (int32_t)(uint32_t)v : (int64_t)v;
 }
 
-// --- the rule for the time to come ---
+// --- the rule for later times ---
 
 static bool number(const char **at, int64_t *out) {
   if (!isdigit((unsigned char)**at)) return false;
@@ -52,7 +55,7 @@ static bool number(const char **at, int64_t *out) {
   return true;
 }
 
-// [+-]hh[:mm[:ss]]
+// Parses [+-]hh[:mm[:ss]].
 static bool clock_time(const char **at, int64_t *seconds) {
   int64_t sign = 1, part;
   if (**at == '-' || **at == '+') sign = *(*at)++ == '-' ? -1 : 1;
@@ -99,7 +102,7 @@ static bool change_day(const char **at, struct change_day *d) {
 static bool parse_rule(const char *text, struct rule *r) {
   const char *at = text;
   if (!zone_name(&at) || !clock_time(&at, &r->standard)) return false;
-  r->standard = -r->standard; // POSIX counts to the west
+  r->standard = -r->standard; // POSIX offsets are positive west of Greenwich
   r->has_summer = *at != 0;
   if (!r->has_summer) return true;
   r->summer = r->standard + SECONDS_PER_HOUR;
@@ -111,7 +114,7 @@ static bool parse_rule(const char *text, struct rule *r) {
   return change_day(&at, &r->begin) && change_day(&at, &r->end) && !*at;
 }
 
-// The change of that year, in seconds of local time.
+// Returns the time of the change in that year, in seconds of local time.
 static int64_t change_in(const struct change_day *d, int64_t year) {
   int64_t days = date_days(year, 1, 1) + d->day;
   if (d->kind == BY_DAY_WITHOUT_LEAP) {
@@ -131,7 +134,7 @@ static int64_t rule_offset(const struct rule *r, int64_t utc_ms) {
   date_split(date_shift(utc_ms, r->standard * MS_PER_SECOND), &p);
   int64_t utc = date_floor_div(utc_ms, MS_PER_SECOND);
   int64_t begin = change_in(&r->begin, p.year) - r->standard, end = change_in(&r->end, p.year) - r->summer;
-  // In the south the summer goes over the year's end.
+  // In the southern hemisphere, daylight saving time spans the end of the year.
   bool summer = begin < end ? utc >= begin && utc < end : utc >= begin || utc < end;
   return summer ? r->summer : r->standard;
 }
@@ -152,14 +155,14 @@ static bool read_header(const uint8_t *p, size_t len, struct counts *c) {
   return c->types > 0 && c->types <= MAX_TYPES;
 }
 
-// The bytes behind a header, whose instants have `size` bytes.
+// Returns the size of the data after a header. `size` is the number of bytes in an instant.
 static size_t body_size(const struct counts *c, size_t size) {
   return c->changes * (size + 1) + c->types * 6 + c->letters + c->leaps * (size + 4) + c->standard + c->utc;
 }
 
 struct zone_rules *zone_rules_parse(struct arena *a, const uint8_t *p, size_t len) {
   struct counts c;
-  // The first part has instants of 4 bytes and is for old programs; every file since 2005 has the second.
+  // Skip the first part, which has 4-byte instants for old programs. Every file since 2005 has the second part.
   if (!read_header(p, len, &c) || p[4] < '2') return NULL;
   size_t skip = HEADER + body_size(&c, 4);
   if (skip > len || !read_header(p + skip, len - skip, &c)) return NULL;
@@ -199,7 +202,7 @@ struct zone_rules *zone_rules_read(struct arena *a, const char *path) {
 int64_t zone_rules_offset(const struct zone_rules *r, int64_t utc_ms) {
   int64_t utc = date_floor_div(utc_ms, MS_PER_SECOND);
   if (r->has_rule && (!r->n || utc >= r->at[r->n - 1])) return rule_offset(&r->rule, utc_ms);
-  size_t low = 0, high = r->n; // the changes up to `utc`
+  size_t low = 0, high = r->n; // binary search for the number of changes up to `utc`
   while (low < high) {
     size_t middle = (low + high) / 2;
     if (r->at[middle] <= utc) {

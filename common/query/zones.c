@@ -1,4 +1,4 @@
-// Names of time zones, and the zones that were asked for so far.
+// Resolves the names of time zones, and caches the zones that have been loaded.
 #include "common/query/zones.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ bool date_zone_numeric(const char *s, int64_t *offset_ms) {
   return true;
 }
 
-// The database's folder: --timeZoneInfo sets TZDIR, which the C library heeds too.
+// Returns the database's folder. --timeZoneInfo sets TZDIR, which the C library also uses.
 static const char *database(void) {
   const char *folder = getenv("TZDIR");
   return folder && *folder ? folder : "/usr/share/zoneinfo";
@@ -54,7 +54,8 @@ static struct zone_rules *read_zone(struct arena *a, const char *name) {
   return NULL;
 }
 
-// Names begin with a capital; the database's other files, and copies of it with other clocks, do not.
+// The names of zones begin with a capital letter. The database's other files, and the folders with its variants, do
+// not.
 static bool may_be_place(const char *name) {
   static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+-/";
   size_t len = strspn(name, letters);
@@ -62,7 +63,8 @@ static bool may_be_place(const char *name) {
 }
 
 static const struct zone_rules *rules_of_place(const char *name) {
-  // Of each zone that is named some kilobytes stay until the thread ends: there are 600.
+  // Each loaded zone keeps a few kilobytes until the thread ends. That is bounded, because there are only about 600
+  // zones.
   static thread_local struct zones {
     struct arena *arena;
     struct map *by_name;
@@ -108,7 +110,7 @@ static bool is_offset_of(const struct date_zone *z, int64_t local_ms, int64_t of
 
 int64_t date_from_local_near(const struct date_zone *z, int64_t local_ms, int64_t offset) {
   if (!z->rules) return date_shift(local_ms, -z->offset);
-  // The offsets around it: clocks are not changed twice within two days.
+  // Get the offsets a day before and a day after. Clocks are never changed twice within two days.
   int64_t before = date_zone_offset_at(z, date_shift(local_ms, -MS_PER_DAY)),
           after = date_zone_offset_at(z, date_shift(local_ms, MS_PER_DAY));
   if (!is_offset_of(z, local_ms, offset)) offset = is_offset_of(z, local_ms, after) ? after : before;
@@ -116,5 +118,5 @@ int64_t date_from_local_near(const struct date_zone *z, int64_t local_ms, int64_
 }
 
 int64_t date_from_local(const struct date_zone *z, int64_t local_ms) {
-  return date_from_local_near(z, local_ms, INT64_MAX); // no place's
+  return date_from_local_near(z, local_ms, INT64_MAX); // no zone has this offset
 }

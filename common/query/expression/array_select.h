@@ -6,7 +6,7 @@
 
 struct selection {
   bool descending;
-  bool skips_null; // and undefined
+  bool skips_null; // also skips undefined
   size_t limit;    // at least 1
 };
 

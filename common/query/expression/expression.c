@@ -1,5 +1,5 @@
-// Expressions: what is not an operator (field paths, variables, objects and arrays), and how operators and
-// their arguments are parsed and evaluated.
+// Parses and evaluates field paths, variables, objects and arrays. This file also has the generic code that parses and
+// evaluates operators and their arguments.
 #include "common/base/memory.h"
 #include "common/base/memory_budget.h"
 #include "common/bson/elements.h"
@@ -21,8 +21,8 @@
 enum {
   ERR_LET_READS_FIELD = 4890500,
   LET_WORK = 1000000,
-  LET_MS = 500,          // of processor time, for work that costs more than its estimate
-  FOLDING_WORK = 200000, // some 10 ms: parsing lets nobody run
+  LET_MS = 500,          // a limit on processor time, because work can cost more than its estimate
+  FOLDING_WORK = 200000, // about 10 ms, because constant folding does not yield
 };
 
 struct let_limit {
@@ -45,7 +45,7 @@ static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 
-// The daemons put the times and the user's roles there: common/service/requests/system_variables.h.
+// Accepts the system variables that the daemons add to `let` (common/service/requests/system_variables.h).
 static bool check_let_name(struct expr_parser *p, const char *name) {
   return !strcmp(name, "NOW") || !strcmp(name, "CLUSTER_TIME") || !strcmp(name, "USER_ROLES") ||
          expr_check_variable_name(p, name);
@@ -139,7 +139,7 @@ void variables_collate(struct variables *vars, const struct collation *c) {
 
 // --- field paths ---
 
-enum { FIELD_BYTES = 64 }; // of a document, that take a unit of work to look through
+enum { FIELD_BYTES = 64 }; // searching this many bytes of a document costs one unit of work
 
 static bool path_of_value(const struct expression *e, size_t part, const bson_value_t *from, struct evaluation *v,
                           bson_value_t *out);
@@ -155,8 +155,8 @@ static bool path_of_document(const struct expression *e, size_t part, const uint
   return expr_spend(v, len / FIELD_BYTES);
 }
 
-// An array on the way gives an array of what its documents have; arrays within it are not looked into, and numeric
-// components do not index.
+// Evaluates the rest of a path on a value. An array on the path yields an array of the results for its documents.
+// Nested arrays are skipped, and numeric components do not select elements.
 static bool path_of_value(const struct expression *e, size_t part, const bson_value_t *from, struct evaluation *v,
                           bson_value_t *out) {
   if (part == e->n) {
@@ -201,7 +201,7 @@ static bool eval_variable(const struct expression *e, struct evaluation *v, bson
   return true;
 }
 
-// Read at each evaluation: one parsed update serves many statements.
+// Reads $$NOW at each evaluation, because one parsed update serves many statements.
 static bool eval_now(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   const struct variables *vars = e->extra;
   bson_value_t now = value_date(vars->now_ms);
@@ -212,7 +212,8 @@ static bool eval_constant_path(const struct expression *e, struct evaluation *v,
   return path_of_value(e, 0, &e->constant, v, out);
 }
 
-// A variable whose value is not known while its expression is checked: it must not look like a constant.
+// Stands for a variable whose value is unknown because the expression is only being validated. Such a variable must not
+// be treated as a constant.
 static bool eval_unknown(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   *out = value_missing();
   return true;
@@ -265,7 +266,7 @@ static struct expression *parse_field_path(struct expr_parser *p, const char *pa
 
 bool expr_check_variable_name(struct expr_parser *p, const char *name) {
   if (!*name) return error_set(p->err, ERR_FailedToParse, "empty variable names are not allowed");
-  // What begins with an upper-case letter is the server's.
+  // Names that begin with an upper-case letter are reserved for system variables.
   if (!((name[0] >= 'a' && name[0] <= 'z') || (unsigned char)name[0] >= 0x80)) {
     return error_set(p->err, ERR_FailedToParse, "'%s' starts with an invalid character for a user variable name", name);
   }
@@ -322,7 +323,7 @@ static struct expression *fold_path(struct expr_parser *p, struct expression *e)
   return folded;
 }
 
-// "$$name.a.b", without the "$$".
+// Parses a variable with an optional path. `text` is "$$name.a.b" without the "$$".
 static struct expression *parse_variable(struct expr_parser *p, const char *text) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   size_t len = strcspn(text, ".");
@@ -402,7 +403,8 @@ static struct expression *parse_object(struct expr_parser *p, const bson_value_t
 
 // --- operators ---
 
-// A number that comes from small arguments has needed no memory that is worth a check.
+// Calls the operator and accounts for its result. It skips the accounting for a number that was computed from small
+// arguments, because that needs almost no memory.
 static inline bool call_operator(const struct expression *e, struct evaluation *v, const bson_value_t *args, size_t n,
                                  bson_value_t *out) {
   struct expr_call c = {v, e, args, n};
@@ -490,7 +492,7 @@ static bool check_arity(struct expr_parser *p, const struct expr_operator *op, s
 
 bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   if (e->op->fields) return parse_named(p, e, spec);
-  // One argument may stand without its array.
+  // A single argument need not be enclosed in an array.
   size_t n = value_is_array(spec) ? array_length(spec) : 1;
   if (!check_arity(p, e->op, n)) return false;
   e->args = arena_alloc(p->arena, n * sizeof(struct expression *));
@@ -561,7 +563,7 @@ struct expression *expression_parse(struct arena *a, const bson_value_t *spec, s
   struct bound_variable *outer = vars->innermost;
   size_t first_slot = vars->n_slots;
   struct expression *e = expr_parse(&p, spec);
-  vars->innermost = outer; // also after an error inside a binding
+  vars->innermost = outer; // restores the scope even after an error inside a binding
   if (e && !expr_keep_invariants(&p, e, first_slot)) return NULL;
   if (e) {
     e->n_slots = vars->n_slots;
@@ -580,7 +582,7 @@ bool expression_eval_within(const struct expression *e, struct arena *scratch, c
                             bson_value_t *out, struct error *err) {
   struct evaluation v = {
       .scratch = scratch, .doc = doc, .root = root, .err = err, .budget = e->budget, .collation = e->collation};
-  // Callers evaluate in loops and copy each result.
+  // Check the memory and the budget here, because callers evaluate in loops and copy each result.
   if (!memory_check(err) || !budget_check(e->budget, err)) return false;
   if (e->n_slots) v.slots = arena_alloc(scratch, e->n_slots * sizeof *v.slots);
   return e->eval(e, &v, out) && !v.stopped; // a stopped evaluation may have built only a part of its value

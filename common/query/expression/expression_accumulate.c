@@ -1,5 +1,5 @@
-// Accumulators of $group as expressions, over the elements of one array; $sum, $avg, $min, $max, $stdDevPop and
-// $stdDevSamp also over their arguments when there are several (arrays among them are then values like others).
+// The accumulators of $group, used as expressions over the elements of one array. $sum, $avg, $min, $max, $stdDevPop
+// and $stdDevSamp also accept several arguments, and they then treat an array like any other value.
 #include "common/query/expression/array_select.h"
 #include "common/query/expression/array_view.h"
 #include "common/query/expression/expression_families.h"

@@ -21,7 +21,7 @@ static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
 }
 
-// A number of milliseconds to add to a date: doubles and decimals are rounded.
+// Converts a number to the milliseconds that are added to a date. Doubles and decimals are rounded.
 static bool as_milliseconds(const bson_value_t *v, int64_t *out) {
   if (v->value_type == BSON_TYPE_DECIMAL128) {
     return decimal_to_i64(decimal_round(v->value.v_decimal128, 0, DECIMAL_HALF_EVEN), out);
@@ -36,12 +36,12 @@ static bool date_overflow(const struct expr_call *c) {
   return error_set(c->v->err, ERR_Overflow, "date overflow in %s", c->e->op->name);
 }
 
-// What $add and $multiply have so far. They go from left to right, as MongoDB does: integers that no longer fit become
-// a double, and that a decimal of 15 digits once a decimal follows.
+// The intermediate result of $add or $multiply. Both work from left to right, as MongoDB does. An integer that
+// overflows becomes a double, and a double becomes a decimal of 15 digits when a decimal operand follows.
 struct running {
   bson_value_t total; // int64, double, Decimal128, or for $add a date
-  bool wide;          // an int64 took part
-  double product;     // $multiply: of all as doubles, which is the one that goes on when the integer cannot
+  bool wide;          // an operand was an int64
+  double product;     // the product of all operands as doubles, with which $multiply continues after an overflow
 };
 
 static struct running running_from(int64_t n) {

@@ -10,7 +10,7 @@ static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
 }
 
-// {inputs: [arrays], useLongestLength: bool, defaults: [values]}: the lists are written out, as is the boolean.
+// Parses {inputs: [arrays], useLongestLength: bool, defaults: [values]}. Both lists and the boolean must be literal.
 static bool parse_zip(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   size_t inputs = 0, defaults = 0;
   bool longest = false;
@@ -110,7 +110,8 @@ static bool call_sort_array(const struct expr_call *c, bson_value_t *out) {
     entries[i].v = &elements[i];
     if (expr_spend(c->v, 0)) sort_element_key_append(sort, &elements[i], &entries[i].key);
   }
-  (void)expr_sort(c->v, entries, n, sizeof *entries, by_sort_key); // stopped: the list takes nothing, the call fails
+  // If the sort is stopped, array_add() adds nothing below, and the call fails.
+  (void)expr_sort(c->v, entries, n, sizeof *entries, by_sort_key);
   struct array_builder list;
   array_begin(&list, c->v);
   for (size_t i = 0; i < n; i++) {
@@ -139,7 +140,7 @@ static bool check_sort_by(struct expr_parser *p, const bson_value_t *by) {
          error_set(p->err, 2942506, "The $sort element value must be either 1 or -1");
 }
 
-// sortBy is a number or a sort pattern, no expression.
+// sortBy must be a literal number or sort pattern, and not an expression.
 static bool parse_sort_array(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   if (!value_is_doc(spec)) {
     return error_set(p->err, 2942500, "$sortArray requires an object as an argument, found: %s", name_of(spec));

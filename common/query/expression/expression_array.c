@@ -86,7 +86,7 @@ static bool slice_number(const struct expr_call *c, size_t i, int64_t *out) {
   return true;
 }
 
-// [array, n]: the first n or, when negative, the last; [array, position, n].
+// [array, n] returns the first n elements, or the last ones if n is negative. The other form is [array, position, n].
 static bool call_slice(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   if (!value_is_array(&c->args[0])) {

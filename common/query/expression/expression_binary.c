@@ -82,7 +82,7 @@ bool binary_to_text(struct evaluation *v, const bson_value_t *from, enum binary_
 
 // --- from text ---
 
-// Each returns what is wrong with the text, or NULL.
+// Each decoder returns a description of what is wrong with the text, or NULL on success.
 static const char *from_base64(const char *text, size_t len, bool url, uint8_t *to, size_t *n) {
   const char *letters = url ? BASE64URL : BASE64;
   if (!url && len % 4) return "invalid base64";

@@ -6,11 +6,11 @@
 #include "common/bson/compare.h"
 #include "common/query/expression/expression_lookup.h"
 
-// --- comparison: over the whole order of BSON, missing below null ---
+// --- comparison, which uses BSON's total order and sorts a missing value below null ---
 
 static int compare(const struct expr_call *c) {
   const bson_value_t *a = &c->args[0], *b = &c->args[1];
-  // Missing sorts with undefined but below it, so that it equals only itself.
+  // A missing value sorts just below undefined, so that it equals only another missing value.
   if (value_is_missing(a) || value_is_missing(b)) {
     if (value_is_missing(a) && value_is_missing(b)) return 0;
     if (value_is_missing(a)) return b->value_type == BSON_TYPE_MINKEY ? 1 : -1;
@@ -77,7 +77,8 @@ static bool eval_or(const struct expression *e, struct evaluation *v, bson_value
   return eval_until(e, v, true, out);
 }
 
-// A constant that decides stands last; the others need not be looked at then.
+// Drops the other arguments of $and or $or if a constant decides the result. The constants have already been folded
+// into the last argument.
 static bool drop_undeciding(struct expr_parser *p, struct expression *e) {
   struct expression **last = e->n ? &e->args[e->n - 1] : NULL;
   if (last && expr_is_checked(p, *last) && expr_truthy(&(*last)->constant) == (e->eval == eval_or)) {
@@ -138,7 +139,7 @@ static bool parse_cond(struct expr_parser *p, struct expression *e, const bson_v
   return true;
 }
 
-// A constant that a constant chooses stands for the whole.
+// If both the condition and the branch that it selects are constants, replaces the $cond with that branch.
 static bool check_cond(struct expr_parser *p, struct expression *e) {
   if (!expr_is_checked(p, e->args[0])) return true;
   const struct expression *chosen = e->args[expr_truthy(&e->args[0]->constant) ? 1 : 2];

@@ -1,5 +1,6 @@
-// Constants, and folding what depends on nothing else into one. It shows in answers: by the rounding of sums, and by
-// which faults are refused although no document needs their value. So it is done where MongoDB does it.
+// Constants and constant folding. Folding affects results, because it changes the rounding of sums, and because it
+// reports errors in expressions whose value no document needs. Expressions are therefore folded exactly where MongoDB
+// folds them.
 #include "common/query/expression/expression_internal.h"
 #include "common/query/variables.h"
 
@@ -46,14 +47,15 @@ struct expression *expr_fold(struct expr_parser *p, struct expression *e) {
   bson_value_t result;
   int64_t before = v.budget->left;
   bool ok = e->eval(e, &v, &result);
-  if (before - v.budget->left >= BUDGET_ROUND) budget_owe(BUDGET_ROUND); // the parser's own budget looks up next
+  // After an expensive folding, make the parser's own budget check for interruptions at its next spending.
+  if (before - v.budget->left >= BUDGET_ROUND) budget_owe(BUDGET_ROUND);
   if (!ok) return p->vars->folding.left > 0 && !late ? NULL : e;
   struct expression *folded = expr_constant(p->arena, result);
   folded->late = late;
   return folded;
 }
 
-// What e's operator makes of some of its arguments.
+// Applies the operator of `e` to some of its arguments, and folds the result.
 static struct expression *fold_some(struct expr_parser *p, const struct expression *e, struct expression **args,
                                     size_t n) {
   if (n == 1) return args[0];
@@ -63,7 +65,9 @@ static struct expression *fold_some(struct expr_parser *p, const struct expressi
   return expr_fold(p, part);
 }
 
-// A single argument may be a list of them ($sum). Long lists stay where they are: each level would copy them again.
+// Returns true if the arguments of `arg` can be moved into `e`. An operator with a single argument does not qualify,
+// because that argument may be an array of operands, as in $sum. Long lists are not moved, because each level would
+// copy them again.
 static bool is_spliced(const struct expression *e, const struct expression *arg) {
   enum { FEW = 16 };
   return arg->op == e->op && e->n > 1 && arg->n > 1 && arg->n <= FEW;

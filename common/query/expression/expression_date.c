@@ -29,7 +29,7 @@ bool expr_check_zone(struct expr_parser *p, struct expression *e) {
   for (const char *c = e->op->fields; strncmp(c, "timezone", 8) != 0; c++) i += *c == ' ';
   const struct expression *name = e->args[i];
   struct date_zone zone;
-  // Where all is constant, evaluating it tells whether the zone is needed.
+  // If all arguments are constants, folding evaluates the operator and checks the zone only if it is needed.
   if (expr_all_checked(p, e) || !expr_is_checked(p, name) || value_is_nullish(&name->constant)) return true;
   if (value_is_string(&name->constant)) return date_zone_named(name->constant.value.v_utf8.str, &zone, p->err);
   bool of_part = e->n == 2;
@@ -76,7 +76,7 @@ static bool parse_part(struct expr_parser *p, struct expression *e, const bson_v
   return e->args[0] != NULL;
 }
 
-// *none: the date or the zone is nullish, so that the result is null.
+// Splits the date into its parts. If the date or the zone is nullish, sets *none, and the result is null.
 static bool parts_of(const struct expr_call *c, struct date_parts *out, bool *none, bson_value_t *result) {
   int64_t ms;
   struct date_zone place;
@@ -254,7 +254,7 @@ bool expr_date_text(struct evaluation *v, int64_t ms, bson_value_t *out) {
   return format_date(v, "%Y-%m-%dT%H:%M:%S.%LZ", ms, 0, out);
 }
 
-// Arguments: date, format, timezone, onNull. A format or a zone that is given and null makes null.
+// The arguments are date, format, timezone and onNull. The result is null if a format or a zone is given but null.
 static bool eval_date_to_string(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   bson_value_t date, format, name;
   struct date_zone zone = {0};

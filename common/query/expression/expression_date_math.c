@@ -8,7 +8,7 @@
 
 enum unit { UNIT_YEAR, UNIT_QUARTER, UNIT_MONTH, UNIT_WEEK, UNIT_DAY, UNIT_HOUR, UNIT_MINUTE, UNIT_SECOND, UNIT_MS };
 
-// Months count calendar months; the other units are so many milliseconds.
+// A unit is either a number of calendar months or a fixed number of milliseconds.
 static const struct unit_line {
   const char *name;
   int months;
@@ -44,9 +44,9 @@ static bool unit_of(const struct expr_call *c, size_t arg, enum unit *out) {
 
 static const char *const WEEKDAYS[] = {"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"};
 
-enum { BIN_SIZE = 2, START_OF_WEEK = 4 }; // arguments
+enum { BIN_SIZE = 2, START_OF_WEEK = 4 }; // the positions of these arguments
 
-// In full or by its first three letters.
+// Parses the name of a weekday, given in full or by its first three letters.
 static bool weekday_named(struct error *err, const char *op, const bson_value_t *v, int *out) {
   if (!value_is_string(v))
     return error_set(err, 5439015, "%s requires 'startOfWeek' to be a string, but got %s", op,
@@ -79,12 +79,13 @@ static size_t unit_argument(const struct expression *e) {
   return strcmp(e->op->name, "$dateDiff") == 0 ? 2 : 1;
 }
 
-// An argument's value if it is to be looked at while parsing, else NULL.
+// Returns the value of argument i if it is a constant that must be checked during parsing, and otherwise NULL.
 static const bson_value_t *to_check(const struct expr_parser *p, const struct expression *e, size_t i) {
   return i < e->n && expr_is_checked(p, e->args[i]) ? &e->args[i]->constant : NULL;
 }
 
-// A constant option that is wrong is refused, and one that is null makes null, whatever the dates are.
+// Checks the constant options during parsing. An invalid one is an error, and a null one makes the result null,
+// regardless of the dates.
 static bool check_constants(struct expr_parser *p, struct expression *e) {
   if (expr_all_checked(p, e)) return true;
   const char *op = e->op->name;
@@ -103,14 +104,15 @@ static bool check_constants(struct expr_parser *p, struct expression *e) {
   return null || !size || bin_size_of(p->err, p->arena, size, &n);
 }
 
-// An argument that must be a date; `what` is for the operator's name and the type found.
+// Reads an argument that must be a date. `what` is the format of the error, which takes the operator's name and the
+// actual type.
 static bool date_of(const struct expr_call *c, size_t arg, int32_t code, const char *what, int64_t *ms) {
   const bson_value_t *v = &c->args[arg];
   struct evaluation quiet = {0};
   return expr_date_of(&quiet, v, ms) || error_set(c->v->err, code, what, c->e->op->name, type_name(v->value_type));
 }
 
-// Any argument that is given (or required) and nullish makes null; startOfWeek only of weeks.
+// Returns true, with a null result, if an argument is given but nullish. startOfWeek counts only if the unit is "week".
 static bool any_null(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   for (size_t i = 0; i < c->n; i++) {
@@ -131,12 +133,12 @@ static bool add_months(int64_t ms, int64_t months, int64_t *out) {
   if (p.year > 200000000 || p.year < -200000000) return false;
   p.month = (int)(total - p.year * 12 + 1);
   int last = date_month_length(p.year, p.month);
-  if (p.day > last) p.day = last; // January 31 and a month is February's last day
+  if (p.day > last) p.day = last; // January 31 plus one month is the last day of February
   *out = date_join(&p);
   return true;
 }
 
-// Whether it is no longer than from the first date to the last.
+// Returns true if this many units do not exceed the span from the earliest to the latest date.
 static bool is_amount(int64_t amount, enum unit unit) {
   if (unit == UNIT_MS) return true;
   int64_t years = (int64_t)(UINT64_MAX / MS_PER_DAY / 365);
@@ -160,7 +162,7 @@ static bool date_add(const struct expr_call *c, int sign, bson_value_t *out) {
     return error_set(c->v->err, 5976500, "invalid dateAdd 'amount' parameter value: %lld %s", (long long)amount,
                      UNITS[unit].name);
   }
-  // Days and longer units keep the local time of day, shorter ones are lengths of time.
+  // Adding days or longer units preserves the local time of day. Shorter units are fixed durations.
   bool by_calendar = unit <= UNIT_DAY;
   int64_t from = by_calendar ? date_to_local(&zone, ms) : ms;
   bool ok = !__builtin_mul_overflow(amount, (int64_t)sign, &amount);
@@ -185,9 +187,10 @@ static bool call_date_subtract(const struct expr_call *c, bson_value_t *out) {
   return date_add(c, -1, out);
 }
 
-// --- $dateDiff: startDate, endDate, unit, timezone, startOfWeek; counts the unit's borders that are passed ---
+// --- $dateDiff: startDate, endDate, unit, timezone, startOfWeek; counts the boundaries of the unit in between ---
 
-// The number of the unit that a local time is in, counted from any fixed one.
+// Returns the ordinal number of the unit that contains a local time. The origin is arbitrary, because only differences
+// are used.
 static int64_t unit_number(int64_t ms, enum unit unit, int first_weekday) {
   if (UNITS[unit].months) {
     struct date_parts p;
@@ -195,7 +198,7 @@ static int64_t unit_number(int64_t ms, enum unit unit, int first_weekday) {
     return date_floor_div(p.year * 12 + p.month - 1, UNITS[unit].months);
   }
   if (unit == UNIT_WEEK) {
-    // 1970-01-01 was a Thursday (4): shifted so that weeks begin where they should.
+    // 1970-01-01 was a Thursday (4). Shift the days so that each week begins on `first_weekday`.
     int64_t days = date_floor_div(ms, MS_PER_DAY) + (4 - first_weekday + 7) % 7;
     return date_floor_div(days, 7);
   }
@@ -216,7 +219,7 @@ static bool call_date_diff(const struct expr_call *c, bson_value_t *out) {
   int64_t last = unit_number(date_to_local(&zone, to), unit, first_weekday), difference;
   int64_t first = unit_number(date_to_local(&zone, from), unit, first_weekday);
   if (__builtin_sub_overflow(last, first, &difference)) return error_set(c->v->err, 5166308, "$dateDiff overflowed");
-  // Of hours and less the time counts that has passed, however the clocks were changed.
+  // Hours and shorter units measure elapsed time, so undo any change of the zone's offset between the two dates.
   if (unit > UNIT_DAY) {
     difference += (date_zone_offset_at(&zone, from) - date_zone_offset_at(&zone, to)) / UNITS[unit].ms;
   }
@@ -251,7 +254,7 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 5439006, "dateTrunc unsupported binSize value");
   int64_t unit_size = UNITS[unit].months ? UNITS[unit].months : UNITS[unit].ms;
   bool ok = !__builtin_mul_overflow(size, unit_size, &bin);
-  // Days and longer units are bins of local time; shorter ones are lengths of time since the reference's instant.
+  // Days and longer units form bins in local time. Shorter units measure the elapsed time since the reference date.
   bool by_calendar = unit <= UNIT_DAY;
   int64_t time = by_calendar ? date_to_local(&zone, ms) : ms;
   if (ok && UNITS[unit].months) {
@@ -262,11 +265,11 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
     reference *= MS_PER_DAY;
     if (!by_calendar) reference = date_from_local(&zone, reference);
     int64_t since = date_shift(time, -reference), into = since % bin;
-    // Down to the bin's start.
+    // Round down to the start of the bin.
     result = date_shift(date_shift(since, into < 0 ? -bin - into : -into), reference);
   }
   if (!ok && !by_calendar) return error_set(c->v->err, 5439002, "$dateTrunc overflowed");
-  // MongoDB goes back to the bin's start by $dateAdd, and has its codes.
+  // MongoDB computes the start of the bin with $dateAdd, so an overflow has the error codes of $dateAdd.
   if (!ok) return error_set(c->v->err, is_amount(size, unit) ? 5166406 : 5976500, "$dateTrunc overflowed");
   *out = value_date(by_calendar ? date_from_local(&zone, result) : result);
   return true;

@@ -12,7 +12,7 @@ static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
 }
 
-// The day of an ISO week date; week 1 has January 4.
+// Returns the days since 1970 of an ISO week date. Week 1 is the week that contains January 4.
 static int64_t iso_days(int64_t year, int64_t week, int64_t weekday) {
   int64_t fourth = date_days(year, 1, 4), since_monday = (fourth % 7 + 7 + 3) % 7; // 1970-01-01 was a Thursday
   return fourth - since_monday + (week - 1) * 7 + weekday - 1;
@@ -49,7 +49,7 @@ static bool call_to_parts(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-// --- $dateFromParts: parts beyond their range go on into the next greater one ---
+// --- $dateFromParts: a part that exceeds its range carries over into the next larger part ---
 
 enum part {
   YEAR,
@@ -86,7 +86,7 @@ static bool part_of(struct evaluation *in, enum part which, const bson_value_t *
     return error_set(in->err, 40515, "'%s' must evaluate to an integer, found %s with value %s", name, name_of(v),
                      value_text(in->scratch, v));
   }
-  if (which == YEAR || which == ISO_YEAR) return true; // their range is looked at last
+  if (which == YEAR || which == ISO_YEAR) return true; // the caller checks the range of a year last
   bool wide = which == SECOND || which == MILLISECOND;
   int64_t most = wide ? INT64_MAX / (2 * MS_PER_SECOND) : INT16_MAX;
   if (*out >= -most - 1 && *out <= most) return true;
@@ -95,7 +95,8 @@ static bool part_of(struct evaluation *in, enum part which, const bson_value_t *
                    (long long)(-most - 1), (long long)most, (long long)*out);
 }
 
-// The time first, then the zone, then the day, as in MongoDB: the first that is null or wrong decides.
+// Evaluates the time, then the zone and then the day, as MongoDB does. The first null or invalid part decides the
+// result.
 static bool eval_from_parts(const struct expression *e, struct evaluation *in, bson_value_t *out) {
   int64_t v[N_PARTS] = {[MONTH] = 1, [DAY] = 1, [ISO_WEEK] = 1, [ISO_WEEKDAY] = 1};
   struct date_zone zone = {0};
@@ -131,7 +132,7 @@ static const struct reader {
     {'Y', 4, 0, 9999}, {'m', 2, 1, 12}, {'d', 2, 1, 31}, {'G', 4, 0, 9999}, {'V', 2, 1, 53},  {'u', 1, 1, 7},
     {'H', 2, 0, 23},   {'M', 2, 0, 59}, {'S', 2, 0, 59}, {'L', 3, 0, 999},  {'j', 3, 1, 366},
 };
-enum { YEAR_DAY = N_PARTS, N_READERS }; // the others in the order of `enum part`
+enum { YEAR_DAY = N_PARTS, N_READERS }; // the first N_PARTS readers follow the order of `enum part`
 
 struct reading {
   int v[N_READERS]; // -1: not read
@@ -194,7 +195,7 @@ static bool read_by_format(const char *text, const char *format, struct reading 
   return !*text;
 }
 
-// false: not enough was read for a day, or there is no such day.
+// Computes the day from the fields that were read. Returns false if a field is missing, or if there is no such day.
 static bool days_read(const struct reading *r, int64_t *days) {
   const int *v = r->v;
   if (v[ISO_YEAR] >= 0) {
@@ -239,7 +240,7 @@ static bool read_date(const char *text, const char *format, int64_t *ms, bool *z
 
 enum { DATE_STRING, FORMAT, TIMEZONE, ON_NULL, ON_ERROR };
 
-// The date of a string; zone: the timezone argument.
+// Parses a string as a date. `zone` comes from the timezone argument.
 static bool date_of_string(struct evaluation *v, const bson_value_t *text, const char *format,
                            const struct date_zone *zone, int64_t *ms, struct error *err) {
   bool told = false;
@@ -257,7 +258,7 @@ static bool date_of_string(struct evaluation *v, const bson_value_t *text, const
   return true;
 }
 
-// What is not needed of onNull and onError is not evaluated.
+// Evaluates onNull and onError only if they are needed.
 static bool eval_from_string(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   bson_value_t text, format, name;
   struct date_zone zone = {0};

@@ -6,10 +6,12 @@
 #include "common/query/zones.h"
 
 bool expr_date_of(struct evaluation *v, const bson_value_t *from, int64_t *ms); // a date, timestamp or ObjectId
-// An operator with an argument `timezone`: one that is constant and no zone is refused when it is parsed.
+// Checks an operator's `timezone` argument during parsing, and rejects a constant that is not a valid zone.
 bool expr_check_zone(struct expr_parser *p, struct expression *e);
-bool expr_zone_of(struct evaluation *v, const bson_value_t *name, struct date_zone *out); // missing: UTC
-// A format is nullish, or a string with one of `letters` behind each '%'. It is refused whatever the date is.
+// Reads a zone. A missing value means UTC.
+bool expr_zone_of(struct evaluation *v, const bson_value_t *name, struct date_zone *out);
+// Checks that a format is nullish, or a string in which each '%' is followed by one of `letters`. An invalid format is
+// an error regardless of the date. `no_string` is the error code for a format of another type.
 bool expr_check_format(const struct expression *e, struct evaluation *v, const bson_value_t *format,
                        const char *letters, int32_t no_string);
 

@@ -1,4 +1,4 @@
-// The operator tables, one a family; each ends with a line without a name.
+// The tables of operators, one for each family. Each table ends with a row that has no name.
 #ifndef SHARDLET_QUERY_EXPRESSION_FAMILIES_H
 #define SHARDLET_QUERY_EXPRESSION_FAMILIES_H
 

@@ -12,24 +12,28 @@
 struct evaluation {
   struct arena *scratch;
   const bson_t *doc;
-  const bson_t *root;  // $$ROOT where that is not doc (within $redact), else NULL
+  const bson_t *root;  // $$ROOT if it differs from `doc`, as inside $redact; otherwise NULL
   bson_value_t *slots; // variables bound by $let, $map, $filter, $reduce, by slot number
   struct error *err;   // may be NULL
-  size_t produced;     // bytes of strings, arrays and documents made so far, but for those that went again
-  size_t array_bytes;  // of all arrays that were built so far, which tells a loop when to free its intermediate values
-  size_t kept_bytes;   // of the copies of loop invariants
+  size_t produced;     // the bytes of the strings, arrays and documents built so far, except the freed ones
+  // The total size of all arrays built so far, which tells a loop when to free its intermediate values.
+  size_t array_bytes;
+  size_t kept_bytes; // the size of the copies of loop invariants
   struct budget *budget;
   const struct collation *collation;
   uint64_t random; // the generator of the $rand operators that have a seed; 0 = unused so far
-  bool stopped;    // the budget or the memory ended it: nothing more is built, and whoever evaluates sees it soon
+  // The budget or the memory limit has ended the evaluation. Nothing more is built, and the callers fail at their next
+  // check.
+  bool stopped;
 };
 
 struct expr_operator;
 
-// Evaluates a node. A missing value is BSON_TYPE_EOD. false: the evaluation's err is set.
+// Evaluates a node. A missing value has the type BSON_TYPE_EOD. Returns false after setting the evaluation's err.
 typedef bool expr_eval(const struct expression *e, struct evaluation *v, bson_value_t *out);
 
-// An operator whose arguments are all evaluated before: args[i] is BSON_TYPE_EOD where missing or not given.
+// The call of an operator whose arguments are all evaluated in advance. args[i] has the type BSON_TYPE_EOD if the
+// argument is missing or was not given.
 struct expr_call {
   struct evaluation *v;
   const struct expression *e;
@@ -40,19 +44,21 @@ typedef bool expr_function(const struct expr_call *c, bson_value_t *out);
 
 struct expression {
   expr_eval *eval;
-  const struct expr_operator *op; // of operators
+  const struct expr_operator *op; // NULL unless the node is an operator
   struct expression **args;       // named arguments that were not given are NULL
   size_t n;
-  bson_value_t constant; // literals; objects: their spec; $rand: its seed, if it has one
-  const char **names;    // objects: field names; paths: components
-  size_t slot;           // variables; the first of those an operator binds
+  bson_value_t constant; // the value of a literal, the specification of an object, or the seed of a $rand
+  const char **names;    // the field names of an object, or the components of a path
+  size_t slot;           // the slot of a variable, or the first slot that an operator binds
   bool reads_slot;       // it is a variable bound in the expression
   bool reads_field;      // it is a path in the document, or the document itself
-  bool late;             // a constant that MongoDB does not know for one: faults about it wait for a document
-  const void *extra;     // what an operator's parse function prepared
-  size_t n_slots;        // of the whole, at the root
-  struct budget *budget; // at the root
-  const struct collation *collation; // at the root
+  // MongoDB does not treat this constant as one during parsing, so its errors are reported only when a document needs
+  // the value.
+  bool late;
+  const void *extra;                 // what an operator's parse function prepared
+  size_t n_slots;                    // set only at the root: the number of slots of the whole expression
+  struct budget *budget;             // set only at the root
+  const struct collation *collation; // set only at the root
   struct array_cache *cache;         // of an argument that its operator reads through array_view.h
 };
 
@@ -64,30 +70,32 @@ struct expr_parser {
 
 enum {
   EXPR_VARIADIC = 127,
-  // What one evaluation may make, intermediate values included: $reduce can double a string again and again.
+  // Limits the bytes that one evaluation may build, including intermediate values, because $reduce can double a string
+  // repeatedly.
   EXPR_MAX_BYTES = 128 * 1024 * 1024,
 };
 
-// One line of a family's table. Either `fields` is NULL and arguments are positional, min..max of them, or `fields`
-// lists the names of the arguments in order, required ones with a trailing '*' and the error code of those that miss
-// it: "input*50695 chars". Codes that are not given are FailedToParse.
+// One row of a family's table. If `fields` is NULL, the operator takes between min and max positional arguments.
+// Otherwise `fields` lists the names of its arguments in order. A required name is followed by '*' and the error code
+// for its absence, as in "input*50695 chars". An omitted code means FailedToParse.
 struct expr_operator {
   const char *name;
   const char *fields;
   int min, max;
-  expr_function *call; // arguments are evaluated first
-  expr_eval *eval;     // ... or it evaluates what it needs itself
-  // Instead of the ordinary parsing of arguments, or (check) behind it. NULL = nothing special.
+  expr_function *call; // is called after the arguments have been evaluated
+  expr_eval *eval;     // replaces `call` if the operator evaluates its arguments itself
+  // `parse` replaces the ordinary parsing of the arguments, and `check` runs after it. Both may be NULL.
   bool (*parse)(struct expr_parser *p, struct expression *e, const bson_value_t *spec);
   bool (*check)(struct expr_parser *p, struct expression *e);
-  int32_t no_object, no_such_field; // codes for another argument than an object, and for one with another field
+  int32_t no_object, no_such_field; // the error codes for a non-object argument and for an unknown field
   bool volatile_value;              // differs between evaluations ($rand): never folded
-  bool associative;                 // op(op(a, b), c) is op(a, b, c): $reduce calls it once with all
-  bool commutative;                 // ... in any order: its constants are put together, behind the other arguments
-  // Of so many first arguments a nullish one makes the result null: those behind it are not evaluated, and so cannot
-  // fail.
+  bool associative;                 // op(op(a, b), c) equals op(a, b, c), so $reduce can call it once with all operands
+  bool commutative;                 // the order does not matter, so its constants are folded into one last argument
+  // If one of this many leading arguments is nullish, the result is null. The later arguments are then not evaluated,
+  // so they cannot fail.
   int null_decides;
-  // When wrong constants are refused: while parsing, or once a document needs the value; so also those deeper within.
+  // Says when invalid constant arguments are rejected: during parsing, or only when a document needs the value.
+  // FAILS_LATE_WITHIN also defers the errors of nested expressions.
   enum { FAILS_AT_ONCE, FAILS_LATE, FAILS_LATE_WITHIN } fails;
   // The arguments that the operator reads through array_view.h. Each gets a cache.
   enum { VIEWS_NONE, VIEWS_FIRST, VIEWS_SECOND, VIEWS_ALL } views;
@@ -102,32 +110,38 @@ struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec);
 bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bson_value_t *spec);
 struct expression *expr_constant(struct arena *a, bson_value_t v);
 bool expr_is_constant(const struct expression *e);
-// Whether an argument is given, constant, and to be refused already now if it is wrong.
+// Returns true if the argument is given and is a constant that must be validated during parsing.
 bool expr_is_checked(const struct expr_parser *p, const struct expression *e);
-bool expr_all_checked(const struct expr_parser *p, const struct expression *e); // each of its arguments that is given
-struct expression *expr_fold(struct expr_parser *p, struct expression *e); // e, or its constant; NULL: it is refused
-bool expr_gather_constants(struct expr_parser *p, struct expression *e);   // into one, behind the other arguments
-bool expr_fold_neighbours(struct expr_parser *p, struct expression *e);    // constant arguments in a row into one
-bool expr_fold_leading(struct expr_parser *p, struct expression *e);       // ... only those that it begins with
-// A variable bound from here on, until expr_unbind(); returns its slot.
+// Returns true if expr_is_checked() holds for each argument that is given.
+bool expr_all_checked(const struct expr_parser *p, const struct expression *e);
+// Returns the constant to which `e` folds, or `e` itself if it cannot be folded. Returns NULL after an error.
+struct expression *expr_fold(struct expr_parser *p, struct expression *e);
+// Folds all constant arguments into one, which becomes the last argument.
+bool expr_gather_constants(struct expr_parser *p, struct expression *e);
+// Folds each run of adjacent constant arguments into one.
+bool expr_fold_neighbours(struct expr_parser *p, struct expression *e);
+// Folds only the leading constant arguments into one.
+bool expr_fold_leading(struct expr_parser *p, struct expression *e);
+// Binds a variable until expr_unbind(), and returns its slot.
 size_t expr_bind(struct expr_parser *p, const char *name);
 void expr_unbind(struct expr_parser *p, size_t n);
 bool expr_check_variable_name(struct expr_parser *p, const char *name);
 
 // --- evaluation ---
-// Spends work (a unit for some 50 ns). false: the evaluation has to end, err is set.
+// Spends work from the budget. A unit is about 50 ns. Returns false and sets v->err if the evaluation must end.
 static inline bool expr_spend(struct evaluation *v, size_t work) {
   if (!v->stopped && budget_spend(v->budget, work, v->err)) return true;
   v->stopped = true;
   return false;
 }
-// Sorts as qsort() does, spending.
+// Sorts like qsort(), but spends from the budget.
 bool expr_sort(struct evaluation *v, void *array, size_t n, size_t size, int (*compare)(const void *a, const void *b));
 // Evaluates argument i. An argument that was not given is missing.
 static inline bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, bson_value_t *out) {
   *out = value_missing();
   if (i >= e->n || !e->args[i]) return true;
-  // An operator can have a million arguments, and not every argument spends. Only a tick or a debt needs a look here.
+  // An operator can have a million arguments, and not every argument spends from the budget. Check the budget here, but
+  // only if a timer tick or other work has left a debt.
   return !v->stopped && (!budget_debt || expr_spend(v, 0)) && e->args[i]->eval(e->args[i], v, out);
 }
 // Returns the bytes of a string, a document or an array, and 0 for any other value.
@@ -135,7 +149,8 @@ static inline size_t expr_value_bytes(const bson_value_t *v) {
   if (value_is_string(v)) return v->value.v_utf8.len;
   return value_is_doc(v) || value_is_array(v) ? v->value.v_doc.data_len : 0;
 }
-// Whether a text of that many bytes may be made; asked before it is built. The codes are MongoDB's: 16493, 13548.
+// Checks that a string of this size is allowed. Call it before building the string. Fails with MongoDB's code 16493 or
+// 13548.
 bool expr_text_fits(struct evaluation *v, size_t bytes);
 // Returns the units of work that a function may need to walk over its arguments.
 static inline size_t expr_work_on(const bson_value_t *args, size_t n) {
@@ -146,10 +161,12 @@ static inline size_t expr_work_on(const bson_value_t *args, size_t n) {
 }
 // Counts the bytes of a result. Returns false and sets v->err if they exceed the limit, or if the evaluation was stopped.
 bool expr_account(struct evaluation *v, const bson_value_t *made);
-// A number as an int64: doubles are cut off, decimals rounded to even; decimals out of range give INT64_MIN.
+// Converts a number to an int64. A double is truncated, and a decimal is rounded half to even. A decimal that is out of
+// range gives INT64_MIN.
 bool expr_coerce_to_long(struct evaluation *v, const bson_value_t *from, int64_t *out);
-bool expr_is_int32(const bson_value_t *v, int64_t *out); // a number of any type, whole and within 32 bits
-bool expr_truthy(const bson_value_t *v);                 // null, undefined, missing, false and 0 are not
+// Returns true for a number of any type whose value is an integer that fits in 32 bits.
+bool expr_is_int32(const bson_value_t *v, int64_t *out);
+bool expr_truthy(const bson_value_t *v); // Returns false for null, undefined, missing, false and 0.
 
 bool expr_date_text(struct evaluation *v, int64_t ms, bson_value_t *out); // 2024-01-31T12:34:56.789Z
 
@@ -157,7 +174,7 @@ bool expr_date_text(struct evaluation *v, int64_t ms, bson_value_t *out); // 202
 struct buf *expr_writer_begin(struct evaluation *v);
 bson_value_t expr_writer_end(struct buf *bytes, bson_type_t type);
 
-// --- documents under construction: a name that is set again keeps its place ---
+// --- documents under construction: a field that is set again keeps its position ---
 struct object_builder {
   struct evaluation *v;
   struct object_field {
@@ -165,15 +182,17 @@ struct object_builder {
     bson_value_t value;
   } *fields;
   size_t n, cap;
-  struct map *places; // of the names, once there are many
+  struct map *places; // maps each name to its position; used only if there are many fields
 };
 void object_begin(struct object_builder *b, struct evaluation *v);
-void object_set(struct object_builder *b, const char *name, const bson_value_t *v); // both have to live on
+// Sets a field. Neither the name nor the value's data is copied, so both must outlive the builder.
+void object_set(struct object_builder *b, const char *name, const bson_value_t *v);
 bson_value_t object_end(struct object_builder *b);
-void expr_merge_into(struct object_builder *merged, const bson_value_t *by); // by's fields, which win
+// Sets each field of `by`, replacing any field of the same name.
+void expr_merge_into(struct object_builder *merged, const bson_value_t *by);
 
 // --- arrays under construction ---
-// They spend for each element; once the evaluation is stopped they take no more.
+// A builder spends from the budget for each element. Once the evaluation is stopped, it ignores further elements.
 struct array_builder {
   struct evaluation *v;
   struct buf *bytes;
@@ -187,7 +206,7 @@ bson_value_t array_end(struct array_builder *b); // Closes the array, which then
 void array_restart(struct array_builder *b); // Begins another array in the same memory, which overwrites the last one.
 
 size_t array_length(const bson_value_t *array);
-// The elements of an array value, borrowed.
+// Returns the elements of an array. They point into the array's bytes.
 bson_value_t *array_elements(struct arena *a, const bson_value_t *array, size_t *n);
 
 #endif

@@ -16,7 +16,7 @@ static bool is_integer(const bson_value_t *v) {
   return v->value_type == BSON_TYPE_INT32 || v->value_type == BSON_TYPE_INT64;
 }
 
-// Without a nullish argument there is work to do; otherwise *out = null.
+// Sets *out to null, and returns true if any argument is nullish.
 static bool any_nullish(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   for (size_t i = 0; i < c->n; i++) {
@@ -31,7 +31,8 @@ static bool check_number(const struct expr_call *c, size_t i, int32_t code, cons
          error_set(c->v->err, code, "%s%s, not %s", c->e->op->name, text, type_name(v->value_type));
 }
 
-// The usual start of one argument: null for nullish, an error for what is no number. *done: *out is set already.
+// Checks the argument of a function of one number, and fails if it is not a number. If it is nullish, sets *out to null
+// and *done to true.
 static bool numeric(const struct expr_call *c, bson_value_t *out, bool *done) {
   *done = any_nullish(c, out);
   return *done || check_number(c, 0, 28765, " only supports numeric types");
@@ -141,7 +142,7 @@ static bool call_exp(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-// Its logarithm is a double, whatever its type.
+// Returns true for a NaN of any numeric type. The logarithm of a NaN is always a double.
 static bool is_nan(const bson_value_t *v) {
   return isnan(value_double(v));
 }
@@ -196,7 +197,7 @@ static bool call_log(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-// base^exponent in 64 bits; false: it does not fit.
+// Computes base^exponent. Returns false if the result does not fit in 64 bits.
 static bool integer_power(int64_t base, int64_t exponent, int64_t *out) {
   *out = 1;
   if (base == 0 || base == 1) {
@@ -228,7 +229,7 @@ static bool call_pow(const struct expr_call *c, bson_value_t *out) {
   *out = value_real(pow(value_double(base), value_double(exponent)));
   if (!is_integer(base) || !is_integer(exponent)) return true;
   int64_t b = value_i64(base), e = value_i64(exponent), n;
-  // Of negative powers only those of 1 and -1 are integers.
+  // With a negative exponent, only the bases 1 and -1 give an integer.
   if (e < 0 && b != 1 && b != -1) return true;
   if (!integer_power(b, e, &n)) return true;
   bool wide = base->value_type == BSON_TYPE_INT64 || exponent->value_type == BSON_TYPE_INT64;
@@ -248,7 +249,7 @@ static bool call_rand(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-// {$rand: {}} has an empty document for no argument.
+// Parses {$rand: {}}, whose empty document stands for no arguments.
 static bool parse_rand(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   bson_iter_t it;
   if (p->vars->seed) e->constant = value_int64((int64_t)splitmix64(&p->vars->seed));

@@ -1,4 +1,4 @@
-// $meta: what the query says of the document.
+// Implements $meta, which reads the metadata that the query has computed for the document.
 #include "common/query/expression/expression_families.h"
 #include "common/query/variables.h"
 
@@ -12,7 +12,7 @@ static const struct {
     {"indexKey", META_INDEX_KEY, "index key"},
 };
 
-// What MongoDB has besides: refused as what is missing here, not as a slip of the pen.
+// MongoDB's other kinds of metadata. They are rejected as unsupported, so that the error does not suggest a typo.
 static const char *const MISSING[] = {
     "randVal",
     "recordId",

@@ -23,16 +23,17 @@ static bool eval_argument(const struct expression *e, struct evaluation *v, bson
   return expr_argument(e, 0, v, out);
 }
 
-// {$expr: e} is e, also where that is an array.
+// {$expr: e} evaluates to e. An array counts as one value here, and not as a list of arguments.
 static bool parse_expr(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   e->args = arena_alloc(p->arena, sizeof(struct expression *));
   e->args[e->n++] = expr_parse(p, spec);
   return e->args[0] != NULL;
 }
 
-// --- documents under construction: setting a field keeps its place ---
+// --- documents under construction: a field that is set again keeps its position ---
 
-// Appends `doc` to `to` with field `name` set to v; removed when v is missing; appended when new.
+// Appends the fields of `doc` to `to`, with the field `name` set to `v`. The field is removed if `v` is missing, and it
+// is added at the end if it is new.
 static void append_with(bson_t *to, const bson_value_t *doc, const char *name, const bson_value_t *v) {
   bool found = false;
   for (bson_iter_t it = value_elements(doc); bson_iter_next(&it);) {
@@ -227,7 +228,7 @@ static bool pair_of(const struct expr_call *c, const bson_value_t *entry, bson_v
          error_set(err, 4940400, "Key field cannot contain an embedded null byte");
 }
 
-// The first entry tells the form of all.
+// All entries must have the same form as the first one.
 static bool check_form(const struct expr_call *c, const bson_value_t *first, const bson_value_t *entry) {
   if (!value_is_array(first) && !value_is_doc(first)) {
     return error_set(c->v->err, 40398, "Unrecognised input type format for $arrayToObject: %s", name_of(first));
@@ -253,13 +254,13 @@ static bool call_array_to_object(const struct expr_call *c, bson_value_t *out) {
   object_begin(&object, c->v);
   for (size_t i = 0; i < n && !c->v->stopped; i++) {
     if (!check_form(c, &entries[0], &entries[i]) || !pair_of(c, &entries[i], &k, &v)) return false;
-    object_set(&object, k.value.v_utf8.str, &v); // of repeated keys the last counts
+    object_set(&object, k.value.v_utf8.str, &v); // if a key is repeated, its last value wins
   }
   *out = object_end(&object);
   return true;
 }
 
-// Its argument is one value, also an array.
+// The operator takes one value, so an array is not a list of arguments.
 static bool parse_to_hashed_index_key(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   e->n = 1;
   e->args = arena_alloc(p->arena, sizeof(struct expression *));

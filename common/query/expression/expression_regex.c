@@ -31,7 +31,7 @@ static bool pattern_of(struct error *err, const char *name, const bson_value_t *
   return true;
 }
 
-// A pattern that is none has another code here than in a filter.
+// Compiles the pattern. An invalid pattern has a different error code here than in a filter.
 static struct regex *compile(struct arena *a, const char *name, const char *pattern, size_t len, const char *flags,
                              struct error *err) {
   struct regex *regex = regex_compile(a, pattern, len, flags, err);
@@ -56,11 +56,11 @@ static bool check_regex(struct expr_parser *p, struct expression *e) {
   return e->extra || !expr_is_checked(p, regex);
 }
 
-// The regex of a call, and its input. *none: one of them is nullish, so that there is no match.
+// Checks the input of a call and provides its regex. Sets *none if either is nullish, in which case nothing matches.
 static bool prepare(const struct expr_call *c, struct regex **regex, bool *none) {
   const bson_value_t *input = &c->args[ARG_INPUT], *re = &c->args[ARG_REGEX];
   *none = value_is_nullish(input) || value_is_nullish(re);
-  *regex = (struct regex *)c->e->extra; // its match data changes
+  *regex = (struct regex *)c->e->extra; // not const, because a search changes its match data
   if (!value_is_nullish(input) && !value_is_string(input)) {
     return error_set(c->v->err, 51104, "%s needs 'input' to be of type string", c->e->op->name);
   }
@@ -84,7 +84,7 @@ static bool call_regex_match(const struct expr_call *c, bson_value_t *out) {
   return found >= 0;
 }
 
-// {match, idx (in characters), captures} of the last search.
+// Returns {match, idx, captures} for the last search. `idx` counts characters.
 static bson_value_t describe_match(struct arena *a, struct regex *regex, const char *text, int64_t characters) {
   bson_t *doc = arena_bson(a);
   size_t from, to;
@@ -153,7 +153,7 @@ static bool call_regex_find_all(const struct expr_call *c, bson_value_t *out) {
   const char *text = c->args[ARG_INPUT].value.v_utf8.str;
   size_t len = c->args[ARG_INPUT].value.v_utf8.len, at = 0, counted = 0;
   int64_t characters = 0;
-  do { // an empty match at the end is none, but of an empty text
+  do { // no search starts at the end of the text, unless the text is empty
     size_t from, to;
     int found = regex_search(regex, text, len, at, c->v->budget, c->v->err);
     if (found < 0) return false;
@@ -165,7 +165,7 @@ static bool call_regex_find_all(const struct expr_call *c, bson_value_t *out) {
     bson_value_t match = describe_match(c->v->scratch, regex, text, characters);
     array_add(&list, &match);
     if (c->v->stopped) return false;
-    // Behind an empty match the search goes on one character further.
+    // After an empty match, the search continues at the next character.
     at = to;
     if (to == from) {
       do at++;
@@ -200,7 +200,7 @@ static size_t write_replaced(struct evaluation *v, const struct replacing *r, ch
     n = put(to, n, r->by, r->by_len);
     from = (size_t)(at - r->text) + r->find_len;
     if (!r->all) break;
-    if (r->find_len == 0) { // an empty text is found before every character
+    if (r->find_len == 0) { // the empty string matches before every character
       size_t next = from + 1;
       while (next < r->len && ((unsigned char)r->text[next] & 0xC0) == 0x80) next++;
       if (from < r->len) n = put(to, n, r->text + from, next - from);

@@ -1,7 +1,7 @@
-// Operators that bind variables: $let, $map, $filter, $reduce.
+// Operators that bind variables: $let, $map, $filter and $reduce.
 //
-// A bound variable has a slot in the evaluation; its number is fixed when the expression is parsed. What these
-// operators evaluate for every element is bounded by the array's length.
+// Each bound variable has a slot in the evaluation, whose number is assigned during parsing. The array's length bounds
+// how often these operators evaluate their body.
 #include <string.h>
 
 #include "common/base/tunables.h"
@@ -12,13 +12,14 @@ static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
 }
 
-// Field `name` of an operator's argument, missing when not there; fails for fields that are not in `known`.
+// A field of an operator's argument. read_fields() sets its value, which is missing if the field is absent.
 struct named_field {
   const char *name;
   bson_value_t value;
 };
 
-// no_object, no_such_field: codes of the errors.
+// Fills in the values of `fields`. Fails with the code `no_object` if `spec` is not a document, and with
+// `no_such_field` if it has any other field.
 static bool read_fields(struct expr_parser *p, const char *op, const bson_value_t *spec, struct named_field *fields,
                         size_t n, int no_object, int no_such_field) {
   if (!value_is_doc(spec)) {
@@ -48,7 +49,7 @@ static bool check_bound_name(struct expr_parser *p, const char *name) {
   return strcmp(name, "CURRENT") == 0 || expr_check_variable_name(p, name);
 }
 
-// The name in `as`, "this" when it is not given.
+// Reads the variable's name from `as`. The default is "this".
 static bool variable_of(struct expr_parser *p, const struct named_field *as, const char **name) {
   *name = "this";
   if (value_is_missing(&as->value)) return true;
@@ -57,13 +58,13 @@ static bool variable_of(struct expr_parser *p, const struct named_field *as, con
   return check_bound_name(p, *name);
 }
 
-// --- the memory of loops: what a round leaves behind goes when it has become much ---
+// --- the memory of loops: intermediate values are freed once they have grown large ---
 
 struct rounds {
   struct evaluation *v;
   struct arena *outer;
-  size_t produced;    // before them
-  size_t array_bytes; // when the intermediate values were last freed
+  size_t produced;    // the value of v->produced before the loop
+  size_t array_bytes; // the value of v->array_bytes when the intermediate values were last freed
 };
 
 static struct rounds rounds_begin(struct evaluation *v) {
@@ -78,7 +79,7 @@ static bool rounds_are_much(const struct rounds *r, size_t kept) {
          r->v->array_bytes - r->array_bytes > limit;
 }
 
-// Nothing of the last round is needed any more.
+// Frees the intermediate values if they have grown large. The caller must need no value of earlier iterations.
 static void rounds_next(struct rounds *r) {
   if (!rounds_are_much(r, 0)) return;
   arena_reset(r->v->scratch);
@@ -95,7 +96,8 @@ static void rounds_end(struct rounds *r) {
 // --- $let: args are the variables' values, then the body ---
 
 static bool eval_let(const struct expression *e, struct evaluation *v, bson_value_t *out) {
-  // Values do not see the variables bound beside them: their slots are theirs alone.
+  // The variables of one $let cannot refer to each other, and each has its own slot, so each value can be stored at
+  // once.
   for (size_t i = 0; i + 1 < e->n; i++) {
     if (!expr_argument(e, i, v, &v->slots[e->slot + i])) return false;
   }
@@ -121,7 +123,7 @@ static bool parse_let(struct expr_parser *p, struct expression *e, const bson_va
   }
   for (bson_iter_t it = value_elements(&f[0].value); bson_iter_next(&it); bound++) {
     size_t slot = expr_bind(p, bson_iter_key(&it));
-    if (bound == 0) e->slot = slot; // the others follow it
+    if (bound == 0) e->slot = slot; // the other variables get the following slots
   }
   bool ok = parse_into(p, &e->args[n], &f[1].value);
   expr_unbind(p, bound);
@@ -228,15 +230,15 @@ static bool is_variable(const struct expression *e, size_t slot) {
 static bool reads_variable(const struct expression *e, size_t slot) {
   if (!e) return false;
   if (e->reads_slot) return e->slot == slot;
-  if (!e->args) return false; // the others' n counts the parts of a path
+  if (!e->args) return false; // without args, e->n counts the components of a path
   for (size_t i = 0; i < e->n; i++) {
     if (reads_variable(e->args[i], slot)) return true;
   }
   return false;
 }
 
-// {$concatArrays: ["$$value", ...]} where the rest does not look at $$value: called once with what all rounds give, it
-// makes the same in linear time.
+// Returns true for a body such as {$concatArrays: ["$$value", ...]} whose other arguments do not read $$value. A single
+// call with the arguments of all iterations then gives the same result in linear time.
 static bool joins_once(const struct expression *e) {
   const struct expression *body = e->args[2];
   if (!body->op || !body->op->associative || !body->n || !is_variable(body->args[0], e->slot)) return false;
@@ -262,7 +264,7 @@ static bool join(const struct expression *e, struct evaluation *v, const bson_va
   return n == 1 || (expr_spend(v, expr_work_on(args, n)) && body->op->call(&c, value) && expr_account(v, value));
 }
 
-// The value outlives the rounds that made it.
+// Frees the intermediate values if they have grown large, and preserves *value by copying it into the new arena.
 static void keep_value(struct rounds *r, bson_value_t *value) {
   size_t bytes = expr_work_on(value, 1) * 64;
   if (!rounds_are_much(r, bytes)) return;
@@ -284,7 +286,7 @@ static bool reduce(const struct expression *e, struct evaluation *v, const bson_
   for (struct elements at = array_walk(input); array_walk_next(&at, &v->slots[e->slot + 1]);) {
     v->slots[e->slot] = *value;
     if (!expr_spend(v, 1) || !expr_argument(e, 2, v, value)) return false;
-    // The only way for a value to nest deeper than the expression that makes it.
+    // Check the depth here, because only $reduce can build a value that nests deeper than its expression.
     if (!nests_within(value)) {
       return error_set(v->err, ERR_Overflow, "$reduce accumulated value exceeded max allowable BSON depth");
     }

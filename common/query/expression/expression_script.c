@@ -1,4 +1,4 @@
-// Expressions in JavaScript: $function, and what $where and mapReduce are made of.
+// Expressions in JavaScript: $function, and the internal operators that implement $where and mapReduce.
 #include "common/query/expression/expression_families.h"
 #include "common/query/script/script.h"
 #include "common/query/type_names.h"
@@ -58,7 +58,7 @@ static bool call_map(const struct expr_call *c, bson_value_t *out) {
 
 static bool give_arguments(const struct expr_call *c, bson_value_t *out) {
   *out = c->args[1];
-  return value_is_array(out) || call_function(c, out); // which reports the error
+  return value_is_array(out) || call_function(c, out); // call_function() reports the error for any other type
 }
 
 const struct script *expression_defer_script(struct expression *e) {
@@ -68,7 +68,7 @@ const struct script *expression_defer_script(struct expression *e) {
   return e->extra;
 }
 
-// The internal ones are [code, what it is called with]; their code may have a scope.
+// The internal operators take [code, arguments], and their code may have a scope.
 const struct expr_operator EXPR_SCRIPT[] = {
     {"$function", .call = call_function, .parse = parse_function, .check = check, .volatile_value = true},
     {"$_jsCall", NULL, 2, 2, call_function, .check = check, .volatile_value = true},

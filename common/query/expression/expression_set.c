@@ -9,7 +9,7 @@
 
 struct member {
   bson_value_t value;
-  const struct collation *collation; // of the whole set: comparing sees no more than two members
+  const struct collation *collation; // is repeated in each member, because the comparator receives no context
 };
 
 struct set {
@@ -27,7 +27,8 @@ static int by_value(const void *a, const void *b) {
 }
 
 static void make_unique(struct evaluation *v, struct set *s) {
-  if (!expr_sort(v, s->members, s->n, sizeof *s->members, by_value)) s->n = 0; // the call fails
+  // The evaluation is stopped, so the call will fail.
+  if (!expr_sort(v, s->members, s->n, sizeof *s->members, by_value)) s->n = 0;
   size_t n = 0;
   for (size_t i = 0; i < s->n && expr_spend(v, 0); i++) {
     if (n == 0 || by_value(&s->members[n - 1], &s->members[i]) != 0) s->members[n++] = s->members[i];
@@ -57,8 +58,8 @@ static bson_value_t to_array(struct evaluation *v, const struct set *s) {
   return array_end(&list);
 }
 
-// Looks at the arguments from left to right: the first that is nullish makes null (*null), the first other one that is
-// no array an error.
+// Checks the arguments from left to right, up to the first that is not an array. Sets *null if that argument is
+// nullish, and fails with `code` otherwise.
 static bool arrays_or_null(const struct expr_call *c, int code, bool *null) {
   *null = false;
   for (size_t i = 0; i < c->n && !*null; i++) {
@@ -159,7 +160,7 @@ static bool call_set_intersection(const struct expr_call *c, bson_value_t *out) 
   return true;
 }
 
-// In the first array's order, each value once.
+// The result has the order of the first array, without duplicates.
 static bool call_set_difference(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   if (value_is_nullish(&c->args[0]) || value_is_nullish(&c->args[1])) return true;
@@ -195,7 +196,8 @@ static bool subset_takes(struct error *err, int code, const char *which, const b
                    name_of(v));
 }
 
-// With a constant set to look in (e->extra), MongoDB has an operator of its own with other codes.
+// If the second argument is a constant, MongoDB uses a special operator with other error codes. e->extra marks that
+// case.
 static bool check_set_is_subset(struct expr_parser *p, struct expression *e) {
   if (expr_all_checked(p, e) || !expr_is_checked(p, e->args[1])) return true;
   e->extra = e->args[1];
@@ -242,7 +244,7 @@ static bool call_set_equals(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-// $allElementsTrue, $anyElementTrue: of one array.
+// Implements $allElementsTrue and $anyElementTrue, which both take one array.
 static bool elements_true(const struct expr_call *c, int code, bool deciding, bson_value_t *out) {
   bson_value_t element;
   if (!value_is_array(&c->args[0])) {

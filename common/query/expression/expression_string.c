@@ -34,7 +34,7 @@ static bson_value_t text_in(struct arena *a, const char *s, size_t len) {
   return value_strn(arena_strndup(a, s, len), len);
 }
 
-// "Nov 14 22:13:20:3", the last number being the increment.
+// Formats a timestamp as "Nov 14 22:13:20:3", where the last number is the increment.
 static const char *timestamp_text(struct arena *a, const bson_value_t *v) {
   char text[32];
   struct tm tm;
@@ -44,7 +44,8 @@ static const char *timestamp_text(struct arena *a, const bson_value_t *v) {
   return arena_printf(a, "%s:%u", text, v->value.v_timestamp.increment);
 }
 
-// What $toUpper, $toLower and the substring operators make of a value that is no string. false: it cannot be one.
+// Converts a value to a string for $toUpper, $toLower and the substring operators. Fails if its type cannot be
+// converted.
 static bool coerce(const struct expr_call *c, const bson_value_t *v, bson_value_t *out) {
   char text[64];
   *out = value_str("");
@@ -131,7 +132,8 @@ static bool call_strcasecmp(const struct expr_call *c, bson_value_t *out) {
   if (!coerce(c, &c->args[0], &a) || !coerce(c, &c->args[1], &b)) return false;
   const unsigned char *x = (const unsigned char *)a.value.v_utf8.str, *y = (const unsigned char *)b.value.v_utf8.str;
   size_t i = 0, nx = a.value.v_utf8.len, ny = b.value.v_utf8.len;
-  while (i < nx && i < ny && toupper(x[i]) == toupper(y[i])) i++; // as capitals: '_' comes behind the letters
+  // Compare in upper case, so that '_' sorts after the letters.
+  while (i < nx && i < ny && toupper(x[i]) == toupper(y[i])) i++;
   int order = i < nx && i < ny ? toupper(x[i]) - toupper(y[i]) : (i < nx) - (i < ny);
   *out = value_int32((order > 0) - (order < 0));
   return true;
@@ -156,7 +158,7 @@ static bool call_substr_bytes(const struct expr_call *c, bson_value_t *out) {
                      (long long)start);
   }
   if (start > len) start = len;
-  if (n < 0 || n > len - start) n = len - start; // a negative length: all of the rest
+  if (n < 0 || n > len - start) n = len - start; // a negative length selects the rest of the string
   if (start < len && is_continuation(s[start])) {
     return error_set(c->v->err, 28656, "%s:  Invalid range, starting index is a UTF-8 continuation byte.",
                      c->e->op->name);
@@ -241,7 +243,8 @@ static bool index_of_string(const struct expr_call *c, bool characters, bson_val
   if (!index_argument(c, 2, "starting", 0, &from) || !index_argument(c, 3, "ending", most, &to)) return false;
   if (to > most) to = most;
   *out = value_int32(-1);
-  // By characters even an empty text is found only before one, or in an empty text.
+  // When counting characters, an empty range matches nothing, not even the empty string, unless the text itself is
+  // empty.
   if (from > to || (characters && from == to && len)) return true;
   if (characters) {
     from = (int64_t)offset_of_character(s, len, from);
@@ -307,7 +310,7 @@ static size_t character_length(const char *s, size_t len) {
 
 // The characters to remove. A long list gets a bit for each code point, so that it is not searched again and again.
 struct trimmed {
-  const bson_value_t *chars; // missing: white space
+  const bson_value_t *chars; // a missing value means white space
   size_t searched;           // bytes of `chars` that were searched so far
   uint8_t *bits;
 };

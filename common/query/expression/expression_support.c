@@ -1,4 +1,4 @@
-// Helpers of the operators' functions: arguments, truth, arrays.
+// Helper functions for operators: reading arguments, testing truth, and building arrays and documents.
 #include "common/query/expression/expression_internal.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-// $sin, $cos, $tan, their inverses and hyperbolic kin, $atan2, $degreesToRadians, $radiansToDegrees.
+// $sin, $cos, $tan, their inverse and hyperbolic functions, $atan2, $degreesToRadians and $radiansToDegrees.
 #include <math.h>
 #include <string.h>
 
@@ -11,7 +11,7 @@ static bool is_decimal(const bson_value_t *v) {
   return v->value_type == BSON_TYPE_DECIMAL128;
 }
 
-// The functions of one argument, and where they are defined.
+// The functions of one argument, with their domains.
 static const struct function {
   const char *name;
   double (*of_double)(double);

@@ -13,7 +13,7 @@
 
 static const char *const WITHOUT_ON_ERROR = "in $convert with no onError value";
 
-// What a value is converted to; subtype and format: of binary data.
+// The target of a conversion. The subtype and the format apply to binary data.
 struct target {
   bson_type_t type;
   bson_subtype_t subtype;
@@ -50,7 +50,7 @@ static bool parse_integer(struct evaluation *v, const char *text, int64_t *out) 
   return errno != ERANGE || bad_number(v, text, "Overflow");
 }
 
-// Any value that has an integral value: numbers are cut off. min, max: of the target type.
+// Converts a value to an integer, truncating any fraction. `min` and `max` are the limits of the target type.
 static bool to_integer(struct evaluation *v, const bson_value_t *from, int64_t min, int64_t max, int64_t *out) {
   bool fits = true;
   switch (from->value_type) {
@@ -138,7 +138,7 @@ static bool to_bool(struct evaluation *v, const bson_value_t *from, const struct
   return true;
 }
 
-// The fewest digits that read back as the same double; with an exponent only below 1e-4 and from 1e16.
+// Returns the shortest text that parses back to the same double. It has an exponent only below 1e-4 and from 1e16 on.
 static const char *double_text(struct arena *a, double d) {
   char text[40];
   int digits = 1;
@@ -218,12 +218,12 @@ static bool to_binary(struct evaluation *v, const bson_value_t *from, const stru
   return true;
 }
 
-// --- which conversions there are ---
+// --- the table of conversions ---
 
 struct conversion {
   bson_type_t to;
   bool (*convert)(struct evaluation *v, const bson_value_t *from, const struct target *to, bson_value_t *out);
-  bson_type_t from[10]; // ends with BSON_TYPE_EOD; empty: from every type
+  bson_type_t from[10]; // the source types, ending with BSON_TYPE_EOD; an empty list accepts every type
 };
 
 static const struct conversion CONVERSIONS[] = {
@@ -272,7 +272,7 @@ static bool convert(struct evaluation *v, const bson_value_t *from, const struct
                    type_name(from->value_type), type_name(to->type), WITHOUT_ON_ERROR);
 }
 
-// $toInt and kin: the target is the operator's.
+// The short forms of $convert, such as $toInt, whose name determines the target type.
 static const struct short_form {
   const char *name;
   struct target to;
@@ -336,7 +336,7 @@ static bool binary_subtype(struct evaluation *v, const bson_value_t *subtype, bs
                             value_text(v->scratch, subtype));
 }
 
-// to: a type, or {type: .., subtype: ..}.
+// Parses the argument `to`, which is a type or {type: ..., subtype: ...}.
 static bool target_of(struct evaluation *v, const bson_value_t *to, struct target *out) {
   bson_value_t type = *to, subtype = value_missing();
   if (value_is_doc(to)) {
@@ -350,7 +350,7 @@ static bool target_of(struct evaluation *v, const bson_value_t *to, struct targe
 
 enum { INPUT, TO, ON_ERROR, ON_NULL, FORMAT };
 
-// onError is for failing conversions, not for failing arguments.
+// onError handles only a failed conversion, and not an error in the evaluation of an argument.
 static bool eval_convert(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   bson_value_t input, to, format;
   struct target target = {0};

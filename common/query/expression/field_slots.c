@@ -9,7 +9,7 @@ enum {
   MIN_REFERENCES = 3,
   MAX_REFERENCES = 1024,
   MAX_VISITS = 8192, // further nodes of the expressions keep the plain evaluation
-  MAX_DEPTH = 8,     // of a path
+  MAX_DEPTH = 8,     // the maximum number of components of a path
   HASHES = 64,       // the range of field_name_hash()
 };
 

@@ -8,7 +8,7 @@
 #include "common/query/type_names.h"
 #include "common/query/values.h"
 
-enum { WHY = 300 }; // bytes of what S2 says of a geometry
+enum { WHY = 300 }; // the size of the buffer for S2's error message
 
 static bool holds_fields(const bson_value_t *v) {
   return value_is_doc(v) || value_is_array(v);
@@ -47,8 +47,8 @@ struct reader {
   struct arena *arena;
   struct geometry *out;
   struct error *err;
-  bool winding; // the coordinate system says that the order of the points tells the inside
-  bool inside;  // a GeometryCollection
+  bool winding; // the `crs` specifies that the winding order of the vertices determines the interior
+  bool inside;  // the reader is inside a GeometryCollection
 };
 
 static bool add_point(struct reader *r, const bson_value_t *v) {
@@ -319,7 +319,8 @@ bool geometry_asked(struct arena *a, const char *name, const bson_value_t *v, st
 
 // --- comparing ---
 
-// How often the way from p to the right leaves the polygon; points on its outline count as inside.
+// Tests by ray casting: `p` is inside if a ray from it to the right crosses an odd number of edges. Points on the
+// boundary count as inside.
 static bool polygon_has(const struct geometry *polygon, struct lnglat p) {
   bool inside = false;
   for (size_t i = 0, k = polygon->n - 1; i < polygon->n; k = i++) {
@@ -337,7 +338,8 @@ static bool polygon_has(const struct geometry *polygon, struct lnglat p) {
   return inside;
 }
 
-// A point straight beside the centre is compared without a subtraction, whose rounding could put it outside the edge.
+// If the point has the centre's longitude or latitude, it is compared without a subtraction, whose rounding could move
+// it outside the circle.
 static bool circle_has(const struct geometry *circle, struct lnglat p) {
   struct lnglat c = circle->at;
   if (p.lng == c.lng) return fmin(p.lat, c.lat) + circle->radius >= fmax(p.lat, c.lat);

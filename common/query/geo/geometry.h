@@ -1,4 +1,4 @@
-// Geometries as documents and queries have them: GeoJSON, and the older pairs of coordinates and flat shapes.
+// The geometries in documents and queries: GeoJSON, legacy coordinate pairs and flat shapes.
 //
 // Unlike in MongoDB, a polygon can have a hole inside a hole, or a hole that touches the outer ring twice. They are
 // accepted because stored documents can contain them and every member must compute the same keys.
@@ -13,33 +13,36 @@
 
 struct geometry {
   enum { GEOMETRY_POINT, GEOMETRY_SHAPE, GEOMETRY_BOX, GEOMETRY_POLYGON, GEOMETRY_CIRCLE } kind;
-  bool flat; // a pair of coordinates, or a shape on the plane; else on the sphere
+  bool flat; // a coordinate pair or a shape on the plane; otherwise it lies on the sphere
   bool has_area;
-  bool winding;               // a polygon that may be more than half of the sphere: only queries have it
-  struct lnglat at, to;       // POINT; opposite corners of the BOX, least first; centre of the CIRCLE
-  double radius;              // CIRCLE; also of a cap, in radians
+  bool winding; // a polygon that may cover more than half of the sphere; occurs only in queries
+  // `at` is a POINT, the centre of a CIRCLE or the lower corner of a BOX, and `to` is the upper corner of a BOX.
+  struct lnglat at, to;
+  double radius;              // the radius of a CIRCLE, or that of a cap in radians
   bool cap;                   // a SHAPE that is a circle on the sphere, around `at`
-  struct lnglat *corners;     // POLYGON
-  size_t n;                   // ... how many
-  struct sphere_shape *shape; // NULL: it has no place on the sphere
+  struct lnglat *corners;     // the vertices of a POLYGON
+  size_t n;                   // the number of vertices
+  struct sphere_shape *shape; // NULL if the geometry cannot be projected onto the sphere
 };
 
-// A field's value in a document. err BadValue. Lives in `a`.
+// Parses the value of a document's field. Fails with BadValue. The result is allocated from `a`.
 bool geometry_stored(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err);
-// What stands in {$geoWithin: {$geometry: ...}}: `name` is $geometry, $box, $polygon, $center or $centerSphere.
+// Parses the shape of a query such as {$geoWithin: {$geometry: ...}}. `name` is $geometry, $box, $polygon, $center or
+// $centerSphere.
 bool geometry_asked(struct arena *a, const char *name, const bson_value_t *v, struct geometry *out, struct error *err);
-// A point to be near to. more: where a third number of a pair goes, the greatest distance; NULL: there may be none.
+// Parses the point of a $near. A coordinate pair may have the maximum distance as a third number, which is stored in
+// *more. If `more` is NULL, a third number is an error.
 bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out, double *more, struct error *err);
 
-// Whether reading it takes more than a millisecond or two: it is done in the pool then, where it can be.
+// Parsing a larger geometry takes more than a millisecond or two, so it is done in the thread pool where possible.
 enum { GEOMETRY_LARGE = 40000 }; // bytes
-// All positions within a value, whatever it is.
+// Appends all positions that occur anywhere in a value, without validating it as a geometry.
 void geometry_positions(const bson_value_t *v, struct arena *a, struct lnglat **list, size_t *n, size_t *cap);
 
 bool geometry_contains(const struct geometry *area, const struct geometry *g);
 bool geometry_intersects(const struct geometry *asked, const struct geometry *g);
 
-// Two numbers, as the first elements of an array or the first fields of a document.
+// Reads two numbers, which are the first elements of an array or the first fields of a document.
 bool position_of(const bson_value_t *v, struct lnglat *out);
 bool position_on_earth(struct lnglat p);
 

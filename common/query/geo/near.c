@@ -1,4 +1,4 @@
-// Reads $near, and measures. See near.h.
+// Parses $near and computes distances. See near.h.
 #include "common/query/geo/near.h"
 
 #include <math.h>
@@ -27,7 +27,7 @@ static bool read_limit(const bson_iter_t *at, int32_t no_number, int32_t negativ
   return *out >= 0 || error_set(err, negative, "%s must be non-negative", name);
 }
 
-// {$near: [1, 2, MOST], $minDistance: 1, $maxDistance: 5}
+// Parses the legacy form {$near: [1, 2, maximum distance], $minDistance: 1, $maxDistance: 5}.
 static bool read_pairs(struct arena *a, const bson_value_t *operators, struct geometry *from, struct near *out,
                        struct error *err) {
   for (bson_iter_t it = value_elements(operators); bson_iter_next(&it);) {
@@ -46,7 +46,7 @@ static bool read_pairs(struct arena *a, const bson_value_t *operators, struct ge
   return true;
 }
 
-// {$near: {$geometry: {...}, $minDistance: 1, $maxDistance: 5}}
+// Parses the form {$near: {$geometry: {...}, $minDistance: 1, $maxDistance: 5}}.
 static bool read_geometry(struct arena *a, const bson_value_t *operators, struct geometry *from, struct near *out,
                           struct error *err) {
   bool found = false;
@@ -76,7 +76,7 @@ static bool read_geometry(struct arena *a, const bson_value_t *operators, struct
                    bson_iter_key(&it));
 }
 
-// Whether the point stands in the operator itself: as a pair, or as GeoJSON without $geometry.
+// Returns true if the operator's argument is the point itself, as a pair or as GeoJSON without $geometry.
 static bool is_direct(const bson_value_t *argument) {
   struct lnglat p;
   bson_iter_t it;
@@ -131,7 +131,7 @@ static bool measure(struct search *s, const bson_value_t *v) {
 static bool reached(void *ctx, const bson_value_t *v) {
   struct search *s = ctx;
   if (!v || measure(s, v) || !value_is_array(v)) return true;
-  // An array of geometries, as a 2d index has it.
+  // The value is an array of geometries, which a 2d index allows.
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) (void)measure(s, bson_iter_value(&it));
   return true;
 }

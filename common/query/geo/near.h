@@ -1,4 +1,4 @@
-// {$near: ...}: documents by their distance from a point.
+// Implements $near, which selects and orders documents by their distance from a point.
 #ifndef SHARDLET_QUERY_NEAR_H
 #define SHARDLET_QUERY_NEAR_H
 
@@ -7,18 +7,20 @@
 struct near {
   const char *path;
   struct lnglat from;
-  bool flat;       // on the plane: by a 2d index alone
-  bool radians;    // distances are those, not metres
-  double min, max; // in the unit that it gives: metres, radians or that of the plane; max may be INFINITY
+  bool flat;       // the query is on the plane, so only a 2d index can serve it
+  bool radians;    // distances are in radians instead of metres
+  double min, max; // in the query's unit: metres, radians or that of the plane; max may be INFINITY
 };
 
-// Whether a field's operators are those of $near, which are read together.
+// Returns true if a field's operators are those of a $near, which must be parsed together.
 bool near_is(const bson_value_t *operators);
-// {$near: [1, 2], $maxDistance: 5}, {$nearSphere: {$geometry: {...}, $minDistance: 5}}... `path` is borrowed.
+// Parses operators such as {$near: [1, 2], $maxDistance: 5} or {$nearSphere: {$geometry: {...}, $minDistance: 5}}.
+// `path` is not copied.
 bool near_parse(struct arena *a, const char *path, const bson_value_t *operators, struct near *out, struct error *err);
 
-// From the point to the nearest of the document's geometries at the path, which is *place (may be NULL). false: it has
-// none, or none that has a place on the sphere. `a` is for what is needed meanwhile.
+// Computes the distance from the point to the nearest of the document's geometries at the path, and sets *place to that
+// geometry unless `place` is NULL. Returns false if the document has no geometry there, or none that can be projected
+// onto the sphere. `a` provides temporary memory.
 bool near_distance(const struct near *n, struct arena *a, const bson_t *doc, double *distance, bson_value_t *place);
 
 // Returns whether a distance lies between the minimum and the maximum.
@@ -32,10 +34,10 @@ static inline bool near_includes(const struct near *n, double distance) {
 struct match;
 void match_skip_near(const struct match *m, bool skip);
 
-// Whether testing a document by this filter takes long because of the geometries or texts in it.
+// Returns true if matching this document is slow, because the filter must read a large geometry or text in it.
 bool match_measures_long(const struct match *m, const bson_t *doc);
 
-// A distance as an angle, for a search on the sphere.
+// Converts a distance to an angle, for a search on the sphere.
 double near_angle(const struct near *n, double distance);
 
 #endif

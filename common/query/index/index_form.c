@@ -1,4 +1,4 @@
-// Reads specs of indexes, and asks their types for the keys of documents.
+// Parses index specifications, and computes the keys of documents through the index types.
 #include "common/query/index/index_form.h"
 
 #include <string.h>

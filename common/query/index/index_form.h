@@ -1,7 +1,8 @@
-// Which keys a document has in an index, by the index's spec, which is read once.
+// Computes the keys that a document has in an index. A struct index_form is the index's specification in parsed form.
 //
-// Everybody who needs an index's keys (the files, snapshots, the checks of unique ones, builds) asks here. A type of
-// index is a `struct index_type` in the table of index_form.c; how a filter is answered by one is for match/bounds.h.
+// All code that needs index keys uses these functions: range files, snapshots, unique checks and index builds. Each
+// type of index is a `struct index_type` in the table of index_form.c. match/bounds.h determines how an index answers a
+// filter.
 #ifndef SHARDLET_QUERY_INDEX_FORM_H
 #define SHARDLET_QUERY_INDEX_FORM_H
 
@@ -12,46 +13,49 @@ struct index_form {
   const bson_t *pattern;
   const struct index_type *type;
   const struct collation *collation;       // NULL = simple
-  const struct match *partial;             // NULL = every document
+  const struct match *partial;             // the partial filter, or NULL if the index covers every document
   const struct regex_filter *regex_filter; // NULL unless `partial` can take long (regex_filter.h)
   bool sparse;
   bool plain;          // index_form_is_of_values(), and no path names a position in an array
-  size_t n_fields;     // of `pattern`
+  size_t n_fields;     // the number of fields in `pattern`
   const char *summary; // index_summary()
-  const void *state;   // the type's own
+  const void *state;   // private data of the index type
 };
 
 struct index_type {
-  const char *name;           // as the key pattern says it: {a: "hashed"}; "": fields with directions alone
-  const char *const *options; // of its specs, besides those that all may have; ends with NULL; NULL = none
-  // The key pattern as it is kept. NULL: as the client wrote it.
+  const char *name; // as in a key pattern such as {a: "hashed"}; "" for an ordinary index
+  // The options that this type accepts besides the common ones. The list ends with NULL, and it may be NULL itself.
+  const char *const *options;
+  // Returns the key pattern in its stored form. If this hook is NULL, the client's pattern is stored unchanged.
   const bson_t *(*stored_key)(struct arena *a, const bson_t *key, struct error *err);
-  // Checks what a client wrote, and appends the type's options to `made`, defaults too. NULL: there are none.
+  // Validates the client's specification, and appends the type's options to `made`, including their defaults. NULL if
+  // the type has no options.
   bool (*complete)(struct arena *a, const bson_t *spec, bson_t *made, struct error *err);
-  // Reads into form->state what the keys depend on besides the pattern. NULL: nothing.
+  // Reads the options on which the keys depend into form->state. NULL if the keys depend only on the pattern.
   bool (*open)(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err);
-  // The document's keys, sorted and each once (index_keys_sort()). all_missing: a sparse index leaves it out.
+  // Computes the document's keys, sorted and without duplicates (index_keys_sort()). Sets out->all_missing if a sparse
+  // index omits the document.
   // This function and takes() also run on compute threads, so they must not modify the form or any static data.
   bool (*keys)(struct arena *a, const struct index_form *form, const bson_t *doc, struct index_keys *out,
                struct error *err);
-  // Whether it takes a new version of a document (index_takes()); keys() has to do with what was stored before it was
-  // asked. NULL: whatever has keys.
+  // Validates a new version of a document (index_takes()). keys() must still handle documents that were stored before
+  // this check existed. If the hook is NULL, every document that has keys is accepted.
   bool (*takes)(const bson_t *pattern, const bson_t *doc, struct error *err);
-  bool takes_long; // ... to say that of a large document
+  bool takes_long; // takes() is slow for a large document
   // Returns true if two versions of a document are certain to have the same keys. NULL if the type cannot tell.
   bool (*untouched)(const struct index_form *form, const bson_t *before, const bson_t *after);
   // Returns a text that changes whenever a library makes other keys. NULL if the keys depend on no library.
   const char *(*key_version)(void);
 };
 
-// The type of a key pattern; NULL: there is no such, *word names it.
+// Returns the type of a key pattern, and sets *word to the type's name. Returns NULL if the type is unknown.
 const struct index_type *index_type_of(const bson_t *pattern, const char **word);
 const struct index_type *index_type_named(const char *word);
-// "IXSCAN { a: 1 }", as logs name a scan of it.
+// Returns the plan summary of a scan of the index, such as "IXSCAN { a: 1 }".
 const char *index_summary(struct arena *a, const bson_t *pattern);
 
-// false: something in the spec cannot be read. The form does without it then and can be used: a member that applies
-// what its primary has checked goes on.
+// Parses an index specification. Returns false if a part of it is invalid. The form then omits that part and is still
+// usable, so that a member can continue to apply entries that its primary has already checked.
 bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err);
 
 // Computes the keys of a document. There are none if a partial or sparse index omits it. Fails with one of the codes of
@@ -79,11 +83,14 @@ bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc);
 bool index_form_may_refuse(const struct index_form *f, const bson_t *doc);
 // Returns the versions of the libraries that make the keys, or "". An index is rebuilt if this text changes.
 const char *index_form_key_version(struct arena *a, const struct index_form *f);
-// Whether two versions of a document are sure to have the same keys, as after most updates: cheaper than making them.
+// Returns true if two versions of a document are certain to have the same keys, as they are after most updates. This is
+// cheaper than computing the keys.
 bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after);
-// Whether its keys are the values of the pattern's fields, in its order: those of geo and wildcard indexes are not.
+// Returns true if the keys are the values of the pattern's fields, in the pattern's order. That is false for geo and
+// wildcard indexes.
 bool index_form_is_of_values(const struct index_form *f);
-// Whether a code is what the two functions around this say of a document, and nothing else's.
+// Returns true if the error code is one with which index_form_keys() or index_form_takes() rejects a document. Errors
+// with other causes have other codes.
 bool index_form_refuses_with(int32_t code);
 bool index_form_takes(const struct index_form *f, const bson_t *doc, struct error *err);
 

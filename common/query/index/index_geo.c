@@ -1,6 +1,7 @@
-// The index types 2dsphere and 2d: a document is under the cells that its geometries are in.
+// The index types 2dsphere and 2d, which index a document under the cells that cover its geometries.
 //
-// The other fields of the key are as in every index, but for this: each combination of all fields' values is a key.
+// The other fields of the key pattern work as in any index, except that every combination of the fields' values is a
+// key.
 #include <math.h>
 
 #include "common/bson/doc.h"
@@ -10,12 +11,12 @@
 #include "common/query/index/index_types.h"
 #include "common/query/values.h"
 
-enum { MAX_KEYS = 100000 }; // of one document: the product of what its fields have
+enum { MAX_KEYS = 100000 }; // for one document, which has the product of its fields' numbers of values
 
-struct values { // of one field of the key, encoded
+struct values { // the encoded values of one field of the key pattern
   struct key *list;
   size_t n, cap;
-  bool found; // there is something at its path
+  bool found; // the document has a value at the field's path
 };
 
 static void add_value(struct arena *a, struct values *to, const bson_value_t *v, bool descending) {
@@ -24,7 +25,7 @@ static void add_value(struct arena *a, struct values *to, const bson_value_t *v,
   ARENA_PUSH(a, to->list, to->n, to->cap, key_copy(a, &encoded));
 }
 
-// Each value of each field with each of the others.
+// Builds one key for each combination of the fields' values.
 static bool combine(struct arena *a, const struct values *fields, size_t n_fields, struct index_keys *out,
                     struct error *err) {
   size_t n = 1;
@@ -57,7 +58,7 @@ struct extraction {
   bool descending, failed;
 };
 
-// --- fields that are no geometries ---
+// --- fields that are not geometries ---
 
 static bool add_plain(void *ctx, const bson_value_t *v) {
   struct extraction *x = ctx;
@@ -99,8 +100,8 @@ static bool is_large(const bson_value_t *v) {
   return (value_is_doc(v) || value_is_array(v)) && v->value.v_doc.data_len > GEOMETRY_LARGE;
 }
 
-// Keys are made wherever a document is written, applied and deleted, and nobody else runs meanwhile. Whether a large
-// geometry is one is for sphere_takes().
+// Covers a large geometry approximately, from its positions alone. Keys are computed without yielding whenever a
+// document is written, applied or deleted, so this must be fast. sphere_takes() validates such a geometry.
 static bool add_rough_cells(struct extraction *x, const bson_value_t *v) {
   struct lnglat *points = NULL;
   size_t n = 0, cap = 0;
@@ -151,7 +152,7 @@ static bool add_place(struct extraction *x, const bson_value_t *v) {
   return true;
 }
 
-// A pair, or an array of pairs.
+// Adds the cell of a coordinate pair, or the cells of an array of pairs.
 static bool add_places(void *ctx, const bson_value_t *v) {
   struct extraction *x = ctx;
   if (!v || is_empty(v) || !(value_is_doc(v) || value_is_array(v))) return true;
@@ -169,7 +170,7 @@ static bool add_places(void *ctx, const bson_value_t *v) {
   return !x->failed;
 }
 
-// --- both ---
+// --- code for both types ---
 
 static bool keys_with(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                       bool (*geometry)(void *ctx, const bson_value_t *v), struct error *err) {

@@ -1,5 +1,5 @@
-// The index type text. {a: 1, b: "text", c: "text", d: 1} is kept as {a: 1, _fts: "text", _ftsx: 1, d: 1} with the
-// weights of b and c: a document has a key for each of its words, with the word's score behind it.
+// The text index. The pattern {a: 1, b: "text", c: "text", d: 1} is stored as {a: 1, _fts: "text", _ftsx: 1, d: 1},
+// with weights for b and c. A document has one key for each of its words, in which the word's score follows the word.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -50,7 +50,7 @@ static int by_path(const void *a, const void *b) {
   return strcmp(((const struct weight *)a)->path, ((const struct weight *)b)->path);
 }
 
-// Those that are given, and 1 for the other fields of the key; by name.
+// Appends the given weights, and the weight 1 for the other text fields of the key pattern, sorted by path.
 static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   bson_t given, *all = arena_bson(a);
   bson_value_t one = value_int32(1);
@@ -110,7 +110,7 @@ static bool open_text(struct arena *a, const bson_t *spec, struct index_form *fo
 struct key_field {
   enum { FIELD_WORD, FIELD_SCORE, FIELD_OF_DOCUMENT } kind;
   bool descending;
-  bson_value_t value; // of the document
+  bson_value_t value; // the field's value in the document
 };
 
 // Resolves the fields of the pattern once for all words of a document.

@@ -1,11 +1,11 @@
-// The index types that have files of their own; the table is in index_form.c.
+// The index types that are implemented in separate files. index_form.c has the table of all types.
 #ifndef SHARDLET_QUERY_INDEX_TYPES_H
 #define SHARDLET_QUERY_INDEX_TYPES_H
 
 #include "common/bson/collation.h"
 #include "common/query/index/index_form.h"
 
-// Why a document has no keys.
+// The error codes with which these types reject a document.
 enum {
   INDEX_OUT_OF_BOUNDS = 13027,
   INDEX_HALF_PAIR = 13068,

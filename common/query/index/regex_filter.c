@@ -20,8 +20,8 @@ enum {
   FEW_CONDITIONS = 16, // each one can read a whole document
   CACHED_FROM_US = 10,
   ATTEMPT_US = 1000,
-  LIMIT_SECONDS = 10,   // of processor time
-  GENERATION = 1 << 16, // verdicts
+  LIMIT_SECONDS = 10,   // a limit on processor time
+  GENERATION = 1 << 16, // the number of verdicts in one generation of the cache
   HINTS = 1 << 20,
 };
 

@@ -21,21 +21,21 @@ struct chosen_path {
 };
 
 struct wildcard {
-  const char *name;  // as the pattern has it
-  const char *below; // only this path and what is below it; "" = all
+  const char *name;  // the wildcard field's name in the key pattern
+  const char *below; // the index covers only this subtree; "" means all paths
   int direction;
-  const bson_t *before, *after; // the pattern's other fields; of a compound one
+  const bson_t *before, *after; // in a compound index, the fields before and after the wildcard
   bool compound;
   struct chosen_path *paths; // of the projection, sorted by read_projection(); none is below another
   size_t n, cap;
-  bool includes; // what it names, and nothing else
-  bool id;       // _id, too
+  bool includes; // the projection is an inclusion, so only its paths are indexed
+  bool id;       // _id is indexed too
 };
 
 static bool is_wild(const bson_iter_t *field) {
   const char *name = bson_iter_key(field);
   size_t len = strlen(name);
-  if (!iter_is_number(field)) return false; // {"$**": "text"} is another type
+  if (!iter_is_number(field)) return false; // {"$**": "text"} is a text index
   return !strcmp(name, "$**") || (len > 4 && !strcmp(name + len - 4, ".$**"));
 }
 
@@ -45,7 +45,7 @@ bool wildcard_is(const bson_t *pattern) {
   return false;
 }
 
-// --- which paths ---
+// --- the indexed paths ---
 
 static bool is_below(const char *path, const char *of) {
   size_t len = strlen(of);
@@ -133,8 +133,8 @@ struct extraction {
   const struct index_form *form;
   const struct wildcard *w;
   struct index_keys *out;
-  struct index_keys before, after; // of the other fields: one key; it is empty where there are none
-  struct buf path;                 // of the current value
+  struct index_keys before, after; // the single key of the other fields, which is empty if there are none
+  struct buf path;                 // the path of the current value
   struct error *err;
 };
 
@@ -158,7 +158,7 @@ static bool add_value(struct extraction *x, bson_iter_t *it) {
   return BSON_ITER_HOLDS_DOCUMENT(it) && !bson_empty(child) ? add_document(x, child) : add_key(x, bson_iter_value(it));
 }
 
-// An array's elements have its path; one that is an array itself is a value.
+// The elements of an array are indexed under the array's path. A nested array is indexed as a single value.
 static bool add_array(struct extraction *x, const bson_t *array) {
   const bson_value_t nothing = {.value_type = BSON_TYPE_UNDEFINED};
   x->out->multikey = true;
@@ -182,7 +182,7 @@ static bool add_document(struct extraction *x, const bson_t *doc) {
   return true;
 }
 
-// An array's elements would each need a key for each of the document's values.
+// Rejects an array in the pattern's other fields, because each element would need a key for each value of the document.
 static bool no_arrays(struct arena *a, const bson_t *pattern, const bson_t *doc, struct error *err) {
   for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     bson_t *one = arena_bson(a);
@@ -218,12 +218,13 @@ static bool keys(struct arena *a, const struct index_form *f, const bson_t *doc,
   if (!x.w) return true;
   if (!keys_beside(&x, x.w->before, doc, &x.before, err) || !keys_beside(&x, x.w->after, doc, &x.after, err))
     return false;
-  // The key with the empty path finds the other fields alone.
+  // In a compound index, the key with the empty path serves filters that restrict only the other fields.
   bool ok = (!x.w->compound || add_key(&x, &null)) && add_document(&x, doc);
   buf_free(&x.path);
   if (!ok) return false;
   index_keys_sort(out);
-  out->multikey = out->multikey || out->n > 1; // a scan of several paths gives each document once
+  // A scan of several paths must remove duplicates, so any document with several keys makes the index multikey.
+  out->multikey = out->multikey || out->n > 1;
   return true;
 }
 
@@ -234,7 +235,7 @@ static bool not_with(const bson_t *spec, const char *option, struct error *err) 
          error_set(err, ERR_CannotCreateIndex, "Index type 'wildcard' does not support the '%s' option", option);
 }
 
-// Which paths it takes must not be said of the pattern's other fields, too.
+// Checks that the wildcard projection selects none of the pattern's other fields.
 static bool check_others(struct arena *a, const bson_t *key, const bson_t *projection, struct error *err) {
   struct wildcard w = {.below = ""};
   add_paths(a, &w, "", projection);
@@ -284,7 +285,7 @@ static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *
   return !compound || check_others(a, key, projection, err);
 }
 
-// The pattern's one field that is a wildcard, below which none of the others may be.
+// Returns the name of the pattern's wildcard field. There must be exactly one, and no other field may lie below it.
 static const char *check_fields(struct arena *a, const bson_t *key, struct error *err) {
   const char *wild = NULL;
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
@@ -338,7 +339,8 @@ static bool meets(struct arena *a, const struct field_bounds *f, struct interval
   return intervals_intersect(a, &set, &of).n > 0;
 }
 
-// What no key says: that there is no such field, and what whole objects and arrays are like.
+// Returns true if the index can answer the bounds. It cannot if they include null, objects or arrays, because it has no
+// keys for missing fields or for whole objects and arrays.
 static bool is_answered(struct arena *a, const struct field_bounds *f) {
   static const uint8_t empty[] = {5, 0, 0, 0, 0};
   bson_value_t object = value_raw(BSON_TYPE_DOCUMENT, empty, sizeof empty),
@@ -352,7 +354,8 @@ static bool is_number(const char *part, size_t len) {
   return len && strspn(part, "0123456789") >= len;
 }
 
-// The path, and those without the numbers that may be places in arrays: twice as many for each number.
+// Adds the path, and its variants without the numeric components that may be array indexes. Each such component doubles
+// the number of variants.
 static void add_variants(struct arena *a, const char *done, const char *rest, struct interval *out, size_t *n,
                          size_t most) {
   if (*n == most) return;
@@ -374,7 +377,7 @@ static bool has_number(const char *path) {
   return false;
 }
 
-enum { MOST_LOOKS = 64 }; // at paths of a filter, each of which reads the whole of it
+enum { MOST_LOOKS = 64 }; // limits the paths that are tried, because each attempt reads the whole filter
 
 enum { MOST_COPIED_BYTES = 1 << 20 };
 
@@ -384,7 +387,7 @@ struct search {
   const struct index_form *form;
   bool hinted, found;
   int score, looks, n_seen;
-  size_t copied;                    // bytes of prefixes
+  size_t copied;                    // the bytes of path prefixes that were copied so far
   const char *seen[MOST_LOOKS + 1]; // the paths that look_at() has tried, followed by NULL
   const bson_t *pattern;
   struct index_bounds best;
@@ -399,7 +402,7 @@ static int narrowness(const struct field_bounds *f) {
   return intervals_is_all(&set) ? 0 : intervals_are_points(&set) ? 2 : 1;
 }
 
-// The pattern as if the path were its only field of that place: what bounds are made for.
+// Returns the key pattern with `path` in place of the wildcard. The bounds are built for this pattern.
 static const bson_t *pattern_for(struct search *s, const char *path) {
   const struct wildcard *w = s->form->state;
   bson_t *out = doc_clone(s->arena, w->before);
@@ -414,7 +417,8 @@ static bool is_hinted_for_prefix(const struct search *s, const struct index_boun
   return s->hinted && !bson_empty(w->before) && match_demands_field(s->match, b->fields[0].path);
 }
 
-// Bounds of pattern_for(path), and those of the keys' first field, which says the path.
+// Keeps a candidate if it is the best so far. `b` holds the bounds for pattern_for(path), and `paths` holds the
+// intervals of the keys' first field, which is the path.
 static void offer(struct search *s, const char *path, struct interval *paths, size_t n, const struct index_bounds *b) {
   const struct wildcard *w = s->form->state;
   size_t place = bson_count_keys(w->before);
@@ -422,7 +426,7 @@ static void offer(struct search *s, const char *path, struct interval *paths, si
   if (s->found && score <= s->score) return;
   struct interval null = interval_point(value_null());
   bool open_prefix = place && (!b->n_constrained || meets(s->arena, &b->fields[0], &null, 1));
-  if (open_prefix && !is_hinted_for_prefix(s, b)) return; // as MongoDB has it
+  if (open_prefix && !is_hinted_for_prefix(s, b)) return; // MongoDB does not use the index here either
   struct field_bounds *fields = arena_alloc(s->arena, (1 + b->n_fields) * sizeof *fields);
   struct interval_set at = intervals_from(s->arena, paths, n);
   fields[0] = (struct field_bounds){"$_path", 1, at.list, at.n, true};
@@ -454,7 +458,8 @@ static void look_at(struct search *s, const char *path) {
   if (n < MOST) offer(s, path, paths, n, &b);
 }
 
-// Any value of the path; "": the keys that each document has in a compound index, whatever its paths.
+// Offers a scan of all values of the path, bounded only by the other fields. The path "" selects the key that each
+// document has in a compound index.
 static void look_at_others(struct search *s, const char *path, struct interval *paths, size_t n) {
   const struct wildcard *w = s->form->state;
   struct index_bounds b;
@@ -466,7 +471,7 @@ static void look_at_others(struct search *s, const char *path, struct interval *
   if (*path || b.n_constrained || is_hinted_for_prefix(s, &b)) offer(s, path, paths, n, &b);
 }
 
-// {path: {$exists: true}}: any key of it, or of a path below it.
+// Offers a scan for {path: {$exists: true}}, which reads all keys of the path and of the paths below it.
 static void look_at_existence(struct search *s, const char *path) {
   const struct wildcard *w = s->form->state;
   struct interval paths[] = {interval_point(value_str(path)),

@@ -1,8 +1,8 @@
-// From a filter's tree to the intervals of each field of a key pattern.
+// Derives the intervals of each field of a key pattern from a filter's tree.
 //
-// The tree is walked once; every node gives a set of values for each field of the pattern: a superset of what documents
-// that satisfy the node can have there. Where a node says nothing, or something that is no interval, that is all
-// values.
+// The tree is walked once. Each node yields a set of values for each field of the pattern, which is a superset of the
+// values in the documents that satisfy the node. If a node has no condition on a field, or one that intervals cannot
+// express, the set contains all values.
 #include "common/query/match/bounds.h"
 
 #include <string.h>
@@ -20,14 +20,14 @@
 
 struct field_set {
   struct interval_set set;
-  bool touched; // a condition speaks of the field
-  bool exact;   // and the set says all of it
+  bool touched; // there is a condition on the field
+  bool exact;   // the set expresses that condition exactly
 };
 
-// What a node says of all fields.
+// The sets of all fields for one node.
 struct node_bounds {
   struct field_set *fields;
-  bool covers; // the sets together say exactly what the node says
+  bool covers; // the sets together are equivalent to the node
 };
 
 struct builder {
@@ -35,22 +35,22 @@ struct builder {
   const struct match *match;
   size_t n_fields;
   const int *directions;
-  const char *const *kinds; // "hashed", "2dsphere"...; NULL = by a direction
+  const char *const *kinds; // for each field, a type such as "hashed" or "2dsphere", or NULL if it has a direction
   const char *const *paths;
-  const uint8_t *arrays; // of each field (struct key_traits); NULL: not known, but for
-  bool multikey;         // whether there are any
+  const uint8_t *arrays; // for each field, its array components (struct key_traits); NULL if unknown
+  bool multikey;         // the index contains arrays; used if `arrays` is NULL
   bool has_positions;    // a path of a multikey index may name an array element
   size_t choice, *conflicts;
   size_t *combined; // the number of intervals that were intersected or united so far
   bool in_expression;
-  const struct collation *collation; // of the keys; NULL = simple
-  bool same_collation;               // the match has it, too
+  const struct collation *collation; // the collation of the keys; NULL = simple
+  bool same_collation;               // the match has the same collation
 };
 
 // --- arrays ---
 
-// The components of a field's path that may be arrays, without those that $elemMatch has entered. rest: the end of the
-// path that is left there.
+// Returns a bit for each component of a field's path that may be an array, except those that an $elemMatch has already
+// entered. `rest` is the part of the path below that $elemMatch.
 static unsigned open_arrays(const struct builder *b, size_t field, const char *rest) {
   if (!rest || !*rest) return 0;
   unsigned arrays = b->arrays ? b->arrays[field] : b->multikey ? UINT8_MAX : 0;
@@ -64,7 +64,7 @@ static bool knows_arrays(const struct builder *b) {
   return b->arrays || b->match->runtime->for_targeting;
 }
 
-// The components with which both paths begin.
+// Returns a bit for each leading component that the two paths share.
 static unsigned common_components(const char *x, const char *y) {
   unsigned common = 0;
   for (size_t i = 0;; i++) {
@@ -98,7 +98,8 @@ static bool is_contradiction(const struct builder *b, const struct node_bounds *
   return false;
 }
 
-// paths: those of the pattern's fields, relative to what the node is evaluated against; NULL = not below it.
+// `paths` holds the paths of the pattern's fields, relative to the value against which the node is evaluated. An entry
+// is NULL if its field does not lie below that value.
 static struct node_bounds node_bounds(const struct builder *b, const struct match_node *n, const char *const *paths);
 
 static bool has_text(const bson_value_t *v) {
@@ -106,8 +107,8 @@ static bool has_text(const bson_value_t *v) {
          value_is_array(v);
 }
 
-// Whether a leaf compares strings, or what may have some in it. (Regular expressions do not: no collation changes
-// them.)
+// Returns true if a leaf compares strings, or values that may contain strings. Regular expressions do not count,
+// because no collation affects them.
 static bool speaks_of_text(const struct match_node *n) {
   for (size_t i = 0; i < n->n_in; i++) {
     if (has_text(&n->in[i])) return true;
@@ -115,7 +116,7 @@ static bool speaks_of_text(const struct match_node *n) {
   return (n->kind == MATCH_EQ || (n->kind >= MATCH_LTE && n->kind <= MATCH_GTE)) && has_text(&n->value);
 }
 
-// The leaf with its operands as the keys have them.
+// Returns the leaf with its operands converted by the index's collation, as the keys are.
 static const struct match_node *collated(const struct builder *b, const struct match_node *n) {
   if (!b->collation || !speaks_of_text(n)) return n;
   struct match_node *out = arena_memdup(b->arena, n, sizeof *n);
@@ -138,7 +139,7 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
     }
     f->touched = true;
     f->exact = false;
-    if (!b->same_collation && speaks_of_text(n)) continue; // the index has strings in another order
+    if (!b->same_collation && speaks_of_text(n)) continue; // the index sorts strings by another collation
     const struct match_node *leaf = collated(b, n);
     if (b->in_expression && n->kind != MATCH_EQ && n->kind != MATCH_IN && !knows_arrays(b)) continue;
     // MongoDB's router does not hash the values inside $elemMatch.
@@ -156,7 +157,7 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
 
 enum { POINTS = 3 };
 
-// How much a set narrows a scan: points best, then intervals closed by values at both ends.
+// Ranks how much a set narrows a scan. Points rank highest, followed by intervals that are bounded at both ends.
 static int narrowness(const struct interval_set *s) {
   if (intervals_is_all(s)) return 0;
   if (intervals_are_points(s)) return POINTS;
@@ -172,8 +173,9 @@ static bool may_combine(const struct builder *b, size_t n) {
   return true;
 }
 
-// Joins what one more condition says of a field to what was said before. Two conditions on a field whose documents may
-// hold arrays can be met by different elements: only one of the two sets may then be used. Returns whether it is `by`.
+// Combines the set `by` of a further condition with the field's set so far. If the field may hold arrays, different
+// elements can satisfy the two conditions, so only one of the sets may be used. Returns true if `by` was chosen in that
+// case.
 static bool narrow(const struct builder *b, struct field_set *to, const struct field_set *by, bool intersect) {
   if (!by->touched) return false;
   if (!to->touched) {
@@ -197,8 +199,9 @@ static bool narrow(const struct builder *b, struct field_set *to, const struct f
   return better;
 }
 
-// Conditions on "a.b" and "a.c" can be met by different elements of an array a, whose keys are then in different index
-// entries: behind the first such field the others must not be bounded. from[k]: the condition that field k's set is of.
+// Different elements of an array `a` can satisfy conditions on "a.b" and "a.c", and their keys are then in different
+// index entries. Only the first such field may therefore keep its bounds. from[k] identifies the condition that gave
+// field k its set.
 static void separate(const struct builder *b, struct field_set *fields, const char *const *paths, const size_t *from) {
   for (size_t k = 1; k < b->n_fields; k++) {
     for (size_t i = 0; i < k && fields[k].touched; i++) {
@@ -253,7 +256,8 @@ static struct node_bounds or_bounds(const struct builder *b, const struct match_
       out.covers = out.fields[k].exact = false;
     touched += out.fields[k].touched;
   }
-  // Branches over several fields: the product of the unions is more than the union of the products.
+  // If the branches restrict several fields, the bounds are inexact, because the product of the unions is larger than
+  // the union of the products.
   for (size_t k = 0; k < b->n_fields && touched > 1; k++) out.fields[k].exact &= !out.fields[k].touched;
   out.covers &= touched <= 1;
   return out;
@@ -265,7 +269,8 @@ static struct interval_set key_of_missing(const struct builder *b, size_t field)
   return intervals_from(b->arena, &key, 1);
 }
 
-// The complement of a condition that its set expresses exactly. What does not exist has the key null.
+// Returns the bounds of a negation. They are the complement of the condition's set if that set is exact. For a negated
+// $exists, they are the key of a missing field, which is null.
 static struct node_bounds not_bounds(const struct builder *b, const struct match_node *n, const char *const *paths) {
   const struct match_node *child = n->children[0];
   struct node_bounds out = silent(b, false);
@@ -289,13 +294,14 @@ static struct node_bounds not_bounds(const struct builder *b, const struct match
     // The key of {a: [[1]]} for "a.0" is 1, although the document matches {"a.0": {$ne: 1}}.
     f->exact = inner.fields[i].exact && !b->has_positions;
     if (f->exact) f->set = intervals_complement(b->arena, &inner.fields[i].set);
-    if (open_arrays(b, i, paths[i])) inner.covers = f->exact = false; // another element may be what is excluded
+    // In an array, another element may have the excluded value, so the document must still be tested.
+    if (open_arrays(b, i, paths[i])) inner.covers = f->exact = false;
   }
   out.covers = inner.covers;
   return out;
 }
 
-// $elemMatch over documents: the children speak of paths below this one.
+// Returns the bounds of an $elemMatch on documents, whose children have paths relative to the array.
 static struct node_bounds elem_object_bounds(const struct builder *b, const struct match_node *n,
                                              const char *const *paths) {
   const char **below = arena_alloc(b->arena, b->n_fields * sizeof *below);
@@ -307,12 +313,13 @@ static struct node_bounds elem_object_bounds(const struct builder *b, const stru
   return node_bounds(b, n->children[0], below);
 }
 
-// $elemMatch over values: all children speak of one element, so their sets may be intersected.
+// Returns the bounds of an $elemMatch on values. All children apply to the same element, so their sets may be
+// intersected.
 static struct node_bounds elem_value_bounds(const struct builder *b, const struct match_node *n,
                                             const char *const *paths) {
   const char **self = arena_alloc(b->arena, b->n_fields * sizeof *self);
   for (size_t i = 0; i < b->n_fields; i++) {
-    // An array in an array is one key.
+    // A nested $elemMatch gives no bounds, because a nested array is indexed as a single key.
     self[i] = paths[i] && *paths[i] && strcmp(paths[i], n->path) == 0 ? "" : NULL;
   }
   return and_bounds(b, n, self);
@@ -340,7 +347,8 @@ static struct node_bounds node_bounds(const struct builder *b, const struct matc
   case MATCH_ELEM_VALUE: out = elem_value_bounds(b, n, paths); break;
   default: return leaf_bounds(b, n, paths);
   }
-  // $elemMatch: that there is an array is not said by any interval. $expr: that null is no missing field.
+  // These bounds are never exact. An interval cannot express that $elemMatch requires an array, or that $expr
+  // distinguishes null from a missing field.
   out.covers = false;
   for (size_t i = 0; i < b->n_fields; i++) out.fields[i].exact &= !out.fields[i].touched;
   return out;
@@ -348,8 +356,8 @@ static struct node_bounds node_bounds(const struct builder *b, const struct matc
 
 // --- the result ---
 
-// Single values, then one field of any intervals, and, if those are points, one interval of the next field; nothing
-// behind.
+// The bounds fit if they consist of single values followed by one field with any intervals. If those intervals are
+// points, the next field may have one interval too. All later fields must be unbounded.
 bool bounds_fit_ranges(const struct index_bounds *b) {
   size_t i = 0;
   while (i < b->n_fields && b->fields[i].n == 1 && interval_is_point(&b->fields[i].intervals[0])) i++;

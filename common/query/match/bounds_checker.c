@@ -5,7 +5,7 @@
 struct sieve {
   size_t n;
   struct sieve_field {
-    struct key_range *ranges; // of its own bytes, ascending
+    struct key_range *ranges; // the ranges of this field's encoded values, in ascending order
     size_t n;
     bool descending;
   } fields[];
@@ -22,7 +22,7 @@ const struct sieve *sieve_new(struct arena *a, const struct index_bounds *b) {
   return s;
 }
 
-// The first range that ends behind the value.
+// Returns the index of the first range that ends after the value.
 static size_t range_for(const struct sieve_field *f, struct key value) {
   size_t low = 0, high = f->n;
   while (low < high) {
@@ -48,7 +48,8 @@ bool sieve_passes(const struct sieve *s, struct key key, bool backward, struct b
     buf_set(next, key.data, at);
     if (backward && r) buf_add(next, f->ranges[r - 1].high.data, f->ranges[r - 1].high.len);
     if (!backward && r < f->n) buf_add(next, f->ranges[r].low.data, f->ranges[r].low.len);
-    if (!backward && r == f->n) buf_add_byte(next, 0xFF); // no value begins so
+    // No encoded value begins with 0xFF, so this skips all keys with the same prefix.
+    if (!backward && r == f->n) buf_add_byte(next, 0xFF);
     return false;
   }
   return true;

@@ -14,7 +14,7 @@ static struct interval_set intervals_of(struct arena *a, const struct cell_range
   struct interval *list = arena_alloc(a, n * sizeof *list);
   for (size_t i = 0; i < n; i++)
     list[i] = interval_of(value_int64(ranges[i].low), true, value_int64(ranges[i].high), true);
-  return (struct interval_set){list, n}; // in order and apart already
+  return (struct interval_set){list, n}; // the ranges are already sorted and disjoint
 }
 
 static struct interval_set on_sphere(struct arena *a, const struct sphere_shape *s, struct sphere_seen *seen) {
@@ -82,7 +82,7 @@ bool bounds_of_place(struct arena *a, const char *kind, const struct match_node 
 
 bool bounds_of_near(struct arena *a, const char *kind, const struct near *n, double distance, struct sphere_seen *seen,
                     struct interval_set *out) {
-  static const double more = 1 + 1e-9; // what rounding may take away
+  static const double more = 1 + 1e-9; // a margin for rounding errors
   bool sphere = strcmp(kind, "2dsphere") == 0;
   if (sphere ? n->flat : strcmp(kind, "2d") != 0 || !(n->flat || n->radians)) return false;
   distance *= more;

@@ -28,7 +28,8 @@ static bson_value_t timestamp_of(uint32_t n) {
   return v;
 }
 
-// All values that a comparison with a value of this type can be true for (NaN apart). false: not expressed.
+// Sets *out to all values, except NaN, that are comparable with a value of this type. Returns false if there is no such
+// interval for the type.
 static bool type_range(bson_type_t type, struct interval *out) {
   bson_value_t binary = {.value_type = BSON_TYPE_BINARY};
   switch (type) {
@@ -64,7 +65,8 @@ static struct interval_set one(struct arena *a, struct interval i) {
   return intervals_from(a, &i, 1);
 }
 
-// {a: v}. An array is met by its elements' keys: by the first element's, or as an element itself.
+// Returns the keys for {a: v}. If `v` is an array, a matching document has the key of its first element, or has `v`
+// itself as an element.
 static struct interval_set equal_to(const struct leaf_field *b, const bson_value_t *v, bool *exact) {
   struct arena *a = b->arena;
   *exact = v->value_type != BSON_TYPE_ARRAY && (v->value_type != BSON_TYPE_NULL || b->null_is_exact);
@@ -102,8 +104,9 @@ static struct interval_set order_set(const struct leaf_field *b, const struct ma
   return one(a, i);
 }
 
-// Strings that begin with the pattern's literal prefix, or all strings; and the same regex stored as a value.
-// Keys under a collation do not begin as their strings do.
+// Sets two intervals. The first has the strings that begin with the pattern's literal prefix, or else all strings. The
+// second is the regex itself, stored as a value. Under a collation the prefix cannot be used, because a key does not
+// begin as its string does.
 static void regex_intervals(const struct leaf_field *b, const bson_value_t *re, struct interval out[2], bool *exact) {
   struct arena *a = b->arena;
   size_t len;
@@ -114,8 +117,8 @@ static void regex_intervals(const struct leaf_field *b, const bson_value_t *re, 
   *exact &= !b->collated;
   if (len == 0 || b->collated) return;
   out[0].low = value_strn(prefix, len);
-  // The next string that does not begin so: the last byte plus one. As keys are compared bytewise, it need not be
-  // UTF-8; 0xFF never occurs in UTF-8.
+  // The interval ends at the prefix with its last byte incremented. That need not be valid UTF-8, because keys are
+  // compared bytewise. The increment cannot overflow, because 0xFF never occurs in UTF-8.
   char *after = arena_strndup(a, prefix, len);
   after[len - 1] = (char)((unsigned char)after[len - 1] + 1);
   out[0].high = value_strn(after, len);

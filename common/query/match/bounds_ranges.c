@@ -23,7 +23,8 @@ static const bson_value_t *scan_end(const struct field_bounds *f, const struct i
   return f->direction < 0 ? &i->low : &i->high;
 }
 
-// The first field that is not fixed to one value: the one whose intervals multiply. n_fields when there is none.
+// Returns the first field that is not fixed to one value. Each of its intervals becomes a range. Returns n_fields if
+// all fields are fixed.
 static size_t multiplying_field(const struct index_bounds *b) {
   size_t i = 0;
   while (i < b->n_fields && b->fields[i].n == 1 && interval_is_point(&b->fields[i].intervals[0])) i++;
@@ -64,8 +65,9 @@ bool bounds_join_ranges(const struct index_bounds *b, size_t limit) {
   return affordable_ranges(b, limit) < bounds_range_count(b);
 }
 
-// The lowest key of a range, or its end if `high` is set: `prefix`, that bound of field m's interval `at`, and, as long
-// as the bounds are inclusive, those of the fields behind it. key: memory for the work, from call to call.
+// Returns the lowest key of a range, or its end if `high` is set. The key consists of `prefix`, the bound of field m's
+// interval `at`, and the bounds of the later fields for as long as the bounds are inclusive. `key` is a scratch buffer
+// that successive calls reuse.
 static struct key range_bound(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
                               const struct interval *at, bool high, struct buf *key) {
   buf_set(key, prefix->data, prefix->len);
@@ -76,7 +78,7 @@ static struct key range_bound(struct arena *a, const struct index_bounds *b, con
     key_append(key, (high ? scan_end : scan_start)(f, own, &inclusive), f->direction < 0);
   }
   struct key bound = key_copy(a, key);
-  // An exclusive start and an inclusive end lie behind every key that begins so.
+  // An exclusive start or an inclusive end lies after all keys with this prefix.
   return inclusive == high ? key_prefix_end(a, bound) : bound;
 }
 
@@ -90,11 +92,12 @@ size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t
   for (size_t i = 0; i < m; i++) key_append(&prefix, &b->fields[i].intervals[0].low, b->fields[i].direction < 0);
   *out = arena_alloc(a, n * sizeof **out);
   for (size_t i = 0; i < n; i++) {
-    // Range i joins the intervals from `first` to `last`; as many as there are when no joining is needed.
+    // Range i joins the intervals from `first` to `last`. If no joining is needed, each interval has its own range.
     size_t first = i * wanted / n, last = (i + 1) * wanted / n - 1;
     const struct field_bounds *f = m < b->n_fields ? &b->fields[m] : NULL;
     const struct interval *from = f ? in_scan_order(f, first) : NULL;
-    bool point = first == last && m + 1 == b->n_fields && interval_is_point(from); // both its ends are one key
+    // If the range is a single point, its end is derived from its start.
+    bool point = first == last && m + 1 == b->n_fields && interval_is_point(from);
     (*out)[i].low = range_bound(a, b, &prefix, m, from, false, &key);
     (*out)[i].high = point ? key_prefix_end(a, (*out)[i].low)
                            : range_bound(a, b, &prefix, m, f ? in_scan_order(f, last) : NULL, true, &key);
@@ -104,7 +107,7 @@ size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t
 
 // --- text ---
 
-// Doubles always show that they are doubles: 5.0, inf.0.
+// Writes a value. A double is always recognizable as one, for example as 5.0 or inf.0.
 static void add_value(struct arena *a, struct buf *to, const bson_value_t *v) {
   if (v->value_type != BSON_TYPE_DOUBLE) {
     buf_printf(to, "%s", value_text(a, v));

@@ -18,7 +18,8 @@ struct interval interval_point(bson_value_t v) {
   return interval_of(v, true, v, true);
 }
 
-// Most points are of one value twice. false: not known without comparing.
+// Tests cheaply whether two values are identical, as the two ends of most points are. If it returns false, the values
+// may still be equal.
 static bool is_same(const bson_value_t *a, const bson_value_t *b) {
   if (a->value_type != b->value_type) return false;
   switch (a->value_type) {
@@ -57,7 +58,7 @@ bool intervals_are_points(const struct interval_set *s) {
   return true;
 }
 
-// Where an interval begins: at the same value an inclusive one begins first.
+// Compares the lower bounds. If their values are equal, an inclusive bound comes first.
 static int compare_lows(const struct interval *a, const struct interval *b) {
   int c = value_compare(&a->low, &b->low);
   return c ? c : (int)b->low_inclusive - (int)a->low_inclusive;
@@ -72,7 +73,7 @@ static int by_low(const void *a, const void *b) {
   return compare_lows(a, b);
 }
 
-// True when next, which begins no earlier, leaves no gap behind x.
+// Returns true if there is no gap between x and `next`, which must not begin before x.
 static bool touches(const struct interval *x, const struct interval *next) {
   int c = value_compare(&next->low, &x->high);
   return c < 0 || (c == 0 && (next->low_inclusive || x->high_inclusive));

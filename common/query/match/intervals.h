@@ -15,9 +15,9 @@ bool interval_is_point(const struct interval *i);
 
 struct interval_set intervals_all(struct arena *a); // [MinKey, MaxKey]
 bool intervals_is_all(const struct interval_set *s);
-bool intervals_are_points(const struct interval_set *s); // an empty set as well
+bool intervals_are_points(const struct interval_set *s); // Also returns true for an empty set.
 
-// Of n intervals in any order, overlapping or not; an interval that holds nothing is dropped.
+// Builds a set from n intervals, which may be unsorted and may overlap. Empty intervals are dropped.
 struct interval_set intervals_from(struct arena *a, const struct interval *list, size_t n);
 // Does the same without a copy. The result uses the memory of `list`.
 struct interval_set intervals_in_place(struct interval *list, size_t n);

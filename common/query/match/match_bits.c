@@ -75,7 +75,7 @@ bool match_parse_bits(const struct match_leaf *l) {
   return true;
 }
 
-// Bit i of a number in two's complement (sign-extended without end) or of binary data (zero behind its end).
+// Returns bit i of a number in two's complement, with sign extension. The bits beyond the end of binary data are zero.
 static bool bit_of_number(int64_t v, uint32_t i) {
   return i < 63 ? v >> i & 1 : v < 0;
 }
@@ -91,7 +91,7 @@ static uint8_t byte_of_number(int64_t v, size_t i) {
 bool match_test_bits(const struct match_node *n, const bson_value_t *v) {
   int64_t number = 0;
   bool binary = v && v->value_type == BSON_TYPE_BINARY;
-  // Only numbers that are integers of 64 bits have bits to look at.
+  // A number can match only if its value is an integer that fits in 64 bits.
   if (!v || (!binary && (!value_is_number(v) || !value_is_integral(v, &number)))) return false;
   bool want = n->bits.mode == BITS_ALL_SET || n->bits.mode == BITS_ANY_SET;
   bool all = n->bits.mode == BITS_ALL_SET || n->bits.mode == BITS_ALL_CLEAR;

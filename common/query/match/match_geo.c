@@ -12,8 +12,8 @@ static bool test_geo(const struct match_node *n, const bson_value_t *v) {
   struct geometry g;
   if (!v || !(value_is_doc(v) || value_is_array(v))) return false;
   struct match_runtime *r = n->runtime;
-  bool on_event_loop =
-      r->budget && r->budget->look && !r->budget->off_loop; // scans match large documents in the pool, without a limit
+  // Limit the complexity only on the event loop. Scans match large documents in the thread pool, without a limit.
+  bool on_event_loop = r->budget && r->budget->look && !r->budget->off_loop;
   if (on_event_loop && !geometry_check_complexity(v, r->failure.code ? NULL : &r->failure)) return false;
   if (n->geo->kind == GEOMETRY_POLYGON || n->value.value.v_doc.data_len > GEOMETRY_LARGE)
     budget_owe(n->value.value.v_doc.data_len / 256);
@@ -34,7 +34,7 @@ static bool next_shape(bson_iter_t *it, bool skips) {
   return false;
 }
 
-// The one shape that is given.
+// Parses the operator's shape, of which there must be exactly one.
 static bool read_shape(const struct match_leaf *l, struct geometry *out) {
   bson_iter_t it;
   struct error *err = l->p->err;
@@ -145,5 +145,6 @@ static bool looks_deep(const struct match_node *n, const bson_t *doc) {
 }
 
 bool match_measures_long(const struct match *m, const bson_t *doc) {
-  return doc->len > GEOMETRY_LARGE && looks_deep(m->root, doc) && !m->runtime->scripts; // scripts need the loop
+  // Scripts can run only on the event loop, so a filter with scripts is never moved to the thread pool.
+  return doc->len > GEOMETRY_LARGE && looks_deep(m->root, doc) && !m->runtime->scripts;
 }

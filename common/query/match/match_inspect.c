@@ -1,4 +1,4 @@
-// What a filter says, for those who plan by it: the equalities it demands, and its normal form for explain.
+// Inspects a filter for the planner. It finds the equalities that the filter requires, and its normal form for explain.
 #include "common/query/match/match_internal.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@
 
 // --- equalities ---
 
-// Does the equality `n` fix `path`? Also {a: {b: 1}} fixes "a.b".
+// Returns true if the equality `n` determines the value at `path`. For example, {a: {b: 1}} determines "a.b".
 static bool fixes(const struct match_node *n, const char *path, bson_value_t *out) {
   if (n->kind != MATCH_EQ) return false;
   if (strcmp(n->path, path) == 0) {
@@ -159,7 +159,7 @@ static void append_in(const struct match_node *n, bson_t *out) {
   bson_array_end(out, &array);
 }
 
-// Conditions on one path joined in one operator document.
+// Describes several conditions on one path as a single document of operators.
 static void describe_operators(const struct match_node *n, const char *name, bson_t *out) {
   bson_t *inside = DOC_BEGIN(out, name);
   for (size_t i = 0; i < n->n; i++) {
@@ -173,7 +173,7 @@ static void describe_operators(const struct match_node *n, const char *name, bso
   bson_append_document_end(out, inside);
 }
 
-// {$gt: 5}, what stands behind the path.
+// Describes the part of a condition that follows its path, such as {$gt: 5}.
 static void describe_operator(const struct match_node *n, bson_t *out) {
   bson_t inside;
   switch (n->kind) {

@@ -8,7 +8,7 @@
 #include "common/query/regex.h"
 #include "common/query/schema/schema.h"
 
-// In the order in which explain sorts the children of a logical node.
+// The kinds are listed in the order in which explain sorts the children of a logical node.
 enum match_kind {
   MATCH_AND,
   MATCH_OR,
@@ -40,7 +40,7 @@ enum match_kind {
 struct path_part {
   const char *name;
   size_t len;
-  int64_t index; // the array index that this component can be, -1 = none
+  int64_t index; // the component as an array index, or -1 if it is not one
 };
 
 struct match_node;
@@ -58,9 +58,9 @@ struct bits_test {
 
 struct match_node {
   enum match_kind kind;
-  const char *name;        // "$gt": how it is described
-  const char *path;        // leaves, $elemMatch, field level $not; "" for an element itself
-  struct path_part *parts; // of path; n_parts is 0 for nodes without a path
+  const char *name;        // the operator's name in descriptions, such as "$gt"
+  const char *path;        // set for leaves, $elemMatch and a field's $not; "" means the array element itself
+  struct path_part *parts; // the components of `path`; n_parts is 0 if the node has no path
   size_t n_parts;
   match_test
       *test; // leaves: everything but AND, OR, NOR, NOT, TRUE, FALSE, NEAR, TEXT, EXPR, SCHEMA and the two $elemMatch
@@ -68,14 +68,14 @@ struct match_node {
   bson_value_t value; // the operand: EQ, LT.., SIZE, MOD, BITS, TYPE (as written)
   struct match_node **children;
   size_t n;
-  size_t place; // among its siblings, as written
+  size_t place; // the node's position among its siblings in the original filter
 
-  // By kind.
-  bson_value_t *in; // IN: operands but regexes, sorted
+  // Each of the following fields is used only by the kinds that its comment names.
+  bson_value_t *in; // IN: the sorted operands, except the regexes
   size_t n_in;
-  bool in_null;               // IN: null is among them
-  struct regex **regexes;     // REGEX: one; IN: those listed
-  bson_value_t *regex_values; // ... as BSON regexes, for bounds, for equality with stored regexes and descriptions
+  bool in_null;               // IN: one operand is null
+  struct regex **regexes;     // REGEX: its one regex; IN: the regexes among the operands
+  bson_value_t *regex_values; // the same regexes as BSON values, for bounds, descriptions and stored regexes
   size_t n_regexes;
   uint32_t types;                // TYPE
   int64_t divisor, remainder;    // MOD
@@ -88,17 +88,17 @@ struct match_node {
   const struct geometry *geo;    // GEO
   const struct near *near;       // NEAR
   struct text_query *text;       // TEXT
-  struct match_runtime *runtime; // the filter's
+  struct match_runtime *runtime; // shared by all nodes of the filter
 };
 
-// What changes while a filter is used: the scratch memory of $expr and the first failure. A match without $expr and
-// regular expressions never writes it.
+// The state that changes while a filter is used, such as the scratch memory of $expr and the first failure. A filter
+// without $expr and regular expressions never writes to it.
 struct match_runtime {
   const struct collation *collation; // does not change
-  bool scripts;                      // nor this
+  bool scripts;                      // the filter runs JavaScript; does not change
   bool for_targeting;                // the bounds are those of a shard key, which contains no arrays
   struct budget *budget;
-  bool interrupted;      // ... by the budget: a failure only until the filter is used again
+  bool interrupted;      // the failure came from the budget, so it lasts only until the filter is used again
   struct arena *scratch; // created at the first use
   struct error failure;  // code 0 = none
   bool skips_near;       // see match_skip_near()
@@ -112,13 +112,14 @@ struct match {
   struct match_runtime *runtime;
 };
 
-// Where a filter is being parsed.
+// The state of the parser.
 struct match_parser {
   struct arena *arena;
   const struct match_options *options;
-  struct variables *variables; // made at the first $expr
+  struct variables *variables; // created at the first $expr
   struct match_runtime *runtime;
-  // For $elemMatch, where a whole filter begins anew: match_parse_object() and match_is_pathless().
+  // These point to match_parse_object() and match_is_pathless(). $elemMatch needs them, because it contains a whole
+  // filter.
   struct match_node *(*parse_object)(struct match_parser *p, const bson_value_t *obj);
   bool (*is_pathless)(const char *name);
   bool no_where;
@@ -132,51 +133,55 @@ void match_node_add(struct match_parser *p, struct match_node *to, struct match_
 struct path_part *path_parts(struct arena *a, const char *path, size_t *n);
 
 struct match_node *match_parse_object(struct match_parser *p, const bson_value_t *obj); // a conjunction of fields
-// {$gt: 1, $lt: 5} of one field: adds a node for each to `to`.
+// Parses the operators of one field, such as {$gt: 1, $lt: 5}, and adds a node for each to `to`.
 bool match_parse_field(struct match_parser *p, const char *path, const bson_value_t *ops, struct match_node *to);
 struct match_node *match_parse_equality(struct match_parser *p, const char *path, const bson_value_t *v);
-bool match_is_operator_doc(const bson_value_t *v); // {$gt: ..}; not a DBRef
-bool match_is_pathless(const char *name);          // $and, $expr...; also the fields of a DBRef
+bool match_is_operator_doc(const bson_value_t *v); // True for a document such as {$gt: ...}, but not for a DBRef.
+// Returns true for operators without a field, such as $and and $expr, and for the fields of a DBRef.
+bool match_is_pathless(const char *name);
 
-// An operator that stands under a field, being parsed.
+// A field's operator while it is being parsed.
 struct match_leaf {
   struct match_parser *p;
   const struct match_operator *op;
   const char *path;
-  const bson_value_t *arg;     // what it is given
+  const bson_value_t *arg;     // the operator's argument
   const bson_value_t *context; // the whole operator document (for $regex and $options), or NULL
   struct match_node *to;       // the conjunction that receives the parsed node
 };
 
-// One line of the table of those operators.
+// One row of the table of field operators.
 struct match_operator {
   const char *name;
   enum match_kind kind;
-  bool (*parse)(const struct match_leaf *l); // false: l->p->err is set
+  bool (*parse)(const struct match_leaf *l); // returns false after setting l->p->err
 };
 const struct match_operator *match_operator_find(const char *name);
-const char *match_leaf_name(size_t i);     // of those under a field; NULL behind the last
-const char *match_operator_name(size_t i); // of all, also those without a field; NULL behind the last
+// Returns the name of the i-th field operator, or NULL after the last one.
+const char *match_leaf_name(size_t i);
+// Works like match_leaf_name(), but includes the operators without a field.
+const char *match_operator_name(size_t i);
 
 bool match_parse_bits(const struct match_leaf *l);
-// {a: /re/}, without an operator.
+// Parses a regular expression that has no operator, as in {a: /re/}.
 bool match_parse_regex(struct match_parser *p, const char *path, const bson_value_t *re, struct match_node *to);
 
-// {$near: ...} with its siblings.
+// Parses a $near together with the other operators of its field, such as $maxDistance.
 bool match_parse_near(struct match_parser *p, const char *path, const bson_value_t *operators, struct match_node *to);
 bool match_misplaced_near(const struct match_leaf *l);
 bool match_parse_geo(const struct match_leaf *l);
-// $near says the order, too: one of the whole filter, in no $or.
+// Checks that the filter has at most one $near, and none inside an $or, because $near also determines the order.
 bool match_check_near(const struct match_node *root, struct error *err);
 
 struct match_node *match_parse_text(struct match_parser *p, const char *name, const bson_value_t *arg);
 bool match_check_text(const struct match_node *root, struct error *err);
 
 // --- evaluation ---
-struct arena *match_scratch(struct match_runtime *r); // for one test; who uses it resets it
+// Returns the scratch arena for one test. The caller must reset it afterwards.
+struct arena *match_scratch(struct match_runtime *r);
 bool match_test_near(const struct match_node *n, const bson_t *doc);
 bool match_test_text(const struct match_node *n, const bson_t *doc);
-// false: the budget ended it, which is remembered as the failure.
+// Returns false if the budget has ended the evaluation, and records that as the filter's failure.
 bool match_spend_slowly(struct match_runtime *r);
 static inline bool match_spend(struct match_runtime *r) {
   if (!r->budget || (--r->budget->left > 0 && !budget_debt)) return true;
@@ -185,13 +190,13 @@ static inline bool match_spend(struct match_runtime *r) {
 match_test match_test_eq, match_test_order, match_test_regex, match_test_mod, match_test_exists, match_test_in,
     match_test_type, match_test_size, match_test_bits;
 
-// A node against one value itself, without looking into arrays ($elemMatch's elements).
+// Evaluates a node against the bytes of a document.
 bool match_node_doc(const struct match_node *n, const uint8_t *data, size_t len, int *position);
 
 // --- description ---
 bool match_node_always_false(const struct match_node *n); // See match_always_false().
-// Puts every conjunction into the order of the normal form: its last condition on an array says which element matched.
-// Fails if the budget ends it.
+// Sorts every conjunction into the order of the normal form. The order matters, because the last condition on an array
+// determines the position of the matching element. Fails if the budget ends the sort.
 bool match_sort(struct match_node *n, struct error *err);
 void match_describe_node(const struct match_node *n, bson_t *out);
 

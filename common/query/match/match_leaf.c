@@ -1,4 +1,4 @@
-// The operators that stand under a field: one parse function and one line in the table each.
+// The operators that apply to a field. Each has a parse function and a row in the table.
 #include "common/query/match/match_internal.h"
 
 #include <math.h>
@@ -19,7 +19,7 @@ static struct match_node *leaf_new(struct match_parser *p, const struct match_op
 bool match_is_operator_doc(const bson_value_t *v) {
   bson_iter_t it;
   if (!value_is_doc(v) || !value_iter(v, &it) || !bson_iter_next(&it) || bson_iter_key(&it)[0] != '$') return false;
-  // A document with $ref and $id is a DBRef: a value.
+  // A document with $ref and $id is a DBRef, which is a value and not a set of operators.
   bool ref = false, id = false;
   do {
     ref |= strcmp(bson_iter_key(&it), "$ref") == 0;
@@ -88,7 +88,8 @@ static void room_for_regexes(struct match_parser *p, struct match_node *n, size_
   n->regex_values = arena_zalloc(p->arena, most * sizeof *n->regex_values);
 }
 
-// {a: /re/i} has no context; {a: {$regex: "re" or /re/, $options: "i"}} has the whole document.
+// Parses {a: /re/i}, or {a: {$regex: "re" or /re/, $options: "i"}}. Only the second form has l->context, which is the
+// whole document of operators.
 static bool parse_regex(const struct match_leaf *l) {
   const char *pattern, *options = "";
   size_t len;
@@ -123,7 +124,7 @@ bool match_parse_regex(struct match_parser *p, const char *path, const bson_valu
   return parse_regex(&l);
 }
 
-// $regex does the work, wherever it stands; here it is only made sure that there is one.
+// Only checks that $options has a $regex beside it. parse_regex() reads the options, in whichever order the two appear.
 static bool parse_options(const struct match_leaf *l) {
   bson_iter_t it;
   if (value_iter(l->context, &it) && bson_iter_find(&it, "$regex")) return true;
@@ -246,7 +247,8 @@ static bool parse_elem_match(const struct match_leaf *l) {
   bson_iter_t it;
   bool outer = l->p->sub_document;
   l->p->sub_document = true;
-  // {$elemMatch: {$gt: 1}} looks at the elements themselves; {$elemMatch: {$or: [..]}} and fields look into them.
+  // {$elemMatch: {$gt: 1}} tests each element as a value. With field names or an operator such as $or, $elemMatch tests
+  // each element as a document.
   bool of_values = match_is_operator_doc(l->arg) && value_iter(l->arg, &it) && bson_iter_next(&it) &&
                    !l->p->is_pathless(bson_iter_key(&it));
   struct match_node *n = match_node_new(l->p, of_values ? MATCH_ELEM_VALUE : MATCH_ELEM_OBJECT, l->op->name, l->path);
@@ -309,7 +311,7 @@ static bool parse_type(const struct match_leaf *l) {
   return true;
 }
 
-// An operand of $mod: truncated to an int64; NaN and what does not fit are errors.
+// Reads an operand of $mod and truncates it to an int64. Fails for NaN and for values that do not fit.
 static bool mod_operand(struct match_parser *p, const bson_value_t *v, const char *which, int64_t *out) {
   if (!value_is_number(v)) return error_set(p->err, ERR_BadValue, "malformed mod, %s not a number", which);
   return value_truncate(v, out) || error_set(p->err, ERR_BadValue,

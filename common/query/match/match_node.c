@@ -20,7 +20,7 @@ void match_node_add(struct match_parser *p, struct match_node *to, struct match_
     for (size_t i = 0; i < child->n; i++) match_node_add(p, to, child->children[i]);
     return;
   }
-  // Powers of two are full: grow there.
+  // The capacity is always one less than a power of two, so the array is full at those sizes.
   if ((to->n & (to->n + 1)) == 0) {
     struct match_node **grown = arena_alloc(p->arena, (2 * to->n + 1) * sizeof(struct match_node *));
     if (to->n) memcpy(grown, to->children, to->n * sizeof(struct match_node *));

@@ -1,4 +1,4 @@
-// What each leaf operator says of one value. v == NULL: the field is missing.
+// The tests of the leaf operators on one value. `v` is NULL if the field is missing.
 #include "common/query/match/match_internal.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
-// Parses filters: fields, the logical operators and the other operators that stand without a field.
+// Parses filters: fields, the logical operators, and the other operators that have no field.
 //
-// Conjunctions are flattened, and a conjunction or disjunction of one is that one, so that the bounds builder and the
-// evaluation see the shortest tree.
+// Nested conjunctions are flattened, and a conjunction or disjunction with a single child is replaced by that child.
+// The bounds builder and the evaluation therefore see the smallest tree.
 #include "common/query/match/match_internal.h"
 
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "common/query/values.h"
 #include "common/query/variables.h"
 
-enum { MATCH_MAX_DEPTH = 100 }; // of nested operators, so that recursion over a tree is bounded
+enum { MATCH_MAX_DEPTH = 100 }; // limits nested operators, so that recursion over a tree is bounded
 
 // --- operators without a field ---
 
@@ -33,8 +33,8 @@ static int by_path_then_value(const void *a, const void *b) {
   return c ? c : value_compare_by(x->runtime->collation, &x->value, &y->value);
 }
 
-// Many equalities of one field in an $or are one $in: a document is then tested by a search, not by a walk over all of
-// them, and 10,000 of them against the 10,000 documents that they find are not 100,000,000 tests.
+// Replaces many equalities on one field in an $or with one $in, which tests a document by a search instead of a scan.
+// Otherwise 10,000 equalities that find 10,000 documents would need 100,000,000 comparisons.
 static bool join_equalities(struct match_parser *p, struct match_node *list) {
   enum { WORTH_IT = 16 };
   if (list->n < WORTH_IT) return true;
@@ -151,7 +151,7 @@ static struct match_node *parse_constant(struct match_parser *p, const struct pa
   return match_node_new(p, op->kind, op->name, NULL);
 }
 
-// {$sampleRate: r}: true of each document with this chance.
+// Parses {$sampleRate: r}, which matches each document with the probability r.
 static struct match_node *parse_sample_rate(struct match_parser *p, const struct pathless *op,
                                             const bson_value_t *arg) {
   if (!value_is_number(arg)) return error_null(p->err, ERR_BadValue, "argument to $sampleRate must be a numeric type");

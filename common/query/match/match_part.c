@@ -4,7 +4,7 @@
 
 #include "common/query/match/match_internal.h"
 
-// Adds the fields that the node speaks of. false: it needs more than `fields`.
+// Adds the fields that the node uses to *used. Returns false if it needs a field that is not in `fields`.
 static bool stays_within(const struct match_node *n, const struct index_bounds *b, uint32_t fields, uint32_t *used) {
   if (n->kind == MATCH_AND || n->kind == MATCH_OR || n->kind == MATCH_NOR || n->kind == MATCH_NOT) {
     for (size_t i = 0; i < n->n; i++) {

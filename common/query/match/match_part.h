@@ -1,4 +1,4 @@
-// The conditions of a filter that an index can judge without the document.
+// Extracts the conditions of a filter that can be evaluated on an index key, without fetching the document.
 #ifndef SHARDLET_QUERY_MATCH_PART_H
 #define SHARDLET_QUERY_MATCH_PART_H
 
@@ -6,18 +6,19 @@
 
 struct match_part {
   const struct match *match; // NULL: there are none
-  uint32_t fields;           // that they speak of
-  bool whole;                // the filter has no others
+  uint32_t fields;           // a bit for each field that these conditions use
+  bool whole;                // the filter has no other conditions
 };
 
-// Those that look at nothing but the values of `fields`: bit i is field i of `b`.
+// Returns the conditions that need only the values of `fields`, in which bit i stands for field i of `b`.
 struct match_part match_part_of(struct arena *a, const struct match *m, const struct index_bounds *b, uint32_t fields);
 // Returns the required conditions on paths inside a top-level field, or NULL if there are none. They have the same result
 // for all values of the field that have the same index key, such as {a: 1} and {a: 1.0}.
 const struct match *match_part_inside(struct arena *a, const struct match *m, const char *field);
-// false: an index that begins with this path gets no bounds from the filter. Cheaper than making them.
+// Returns false if the filter gives no bounds to an index that begins with this path. This is cheaper than building
+// them.
 bool match_may_bound(const struct match *m, const char *path);
-// Whether the filter has {path: {$exists: true}} among what it demands.
+// Returns true if the filter requires {path: {$exists: true}}.
 bool match_demands_field(const struct match *m, const char *path);
 // Returns whether the filter requires a condition for which MongoDB scans an index on the path even without bounds, such
 // as $exists: true.

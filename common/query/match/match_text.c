@@ -1,10 +1,11 @@
-// $text.
+// Parses the $text operator.
 #include "common/query/match/match_internal.h"
 #include "common/query/text/text.h"
 
 struct match_node *match_parse_text(struct match_parser *p, const char *name, const bson_value_t *arg) {
   if (p->sub_document) return error_null(p->err, ERR_BadValue, "$text can only be applied to the top-level document");
-  struct match_node *n = match_node_new(p, MATCH_TEXT, name, "_fts"); // the place of words in the index's keys
+  // _fts is the field of the index key that holds the words
+  struct match_node *n = match_node_new(p, MATCH_TEXT, name, "_fts");
   n->value = *arg;
   n->text = text_query_parse(p->arena, arg, p->err);
   return n->text ? n : NULL;

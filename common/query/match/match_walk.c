@@ -1,21 +1,25 @@
-// Evaluates a filter: walks a path through documents and arrays, and tests what it finds.
+// Evaluates a filter by walking each path through documents and arrays, and testing the values that it reaches.
 //
-// How a path is walked (MongoDB's rules). A field name leads into documents. An array on the way is looked through:
-// each element that is a document is searched for the rest of the path, and a numeric component also picks the element
-// with this index. Where the path ends at an array, its elements are tested first and the array itself last; but an
-// element picked by index as the last component is tested only as itself. A missing field is tested as "missing" (NULL)
-// where a document lacks it or a scalar stands in the way; an array without a fitting element gives nothing to test.
+// The walk follows MongoDB's rules:
+//
+// - At an array in the middle of a path, each element that is a document is searched for the rest of the path. A
+//   numeric component also selects the element with that index.
+// - If the path ends at an array, its elements are tested first, and the array itself last. An element that the last
+//   component selects by its index is tested only as a whole.
+// - A field is tested as missing (NULL) if a document lacks it, or if the path runs into a scalar. An array without a
+//   suitable element yields nothing to test.
 #include "common/query/match/match_internal.h"
 
 #include "common/bson/elements.h"
 #include "common/query/values.h"
 
-// What a node is evaluated against.
+// The document or value against which a node is evaluated.
 struct subject {
   enum { OF_DOCUMENT, OF_VALUE, OF_BOUND } mode;
   const uint8_t *data; // OF_DOCUMENT
   size_t len;
-  const bson_value_t *value; // OF_VALUE: itself, not looked into; OF_BOUND: stands for the first component of paths
+  // With OF_VALUE, the value is tested as a whole. With OF_BOUND, it stands for the first component of each path.
+  const bson_value_t *value;
   // OF_DOCUMENT: the last field that a condition has found. A range or a list of alternatives names one field repeatedly.
   struct path_part found;
   bson_value_t found_value;
@@ -24,7 +28,7 @@ struct subject {
 static bool evaluate(const struct match_node *n, struct subject *s, int *position);
 static bool walk_doc(const struct match_node *n, size_t part, const uint8_t *data, size_t len, int *position);
 
-// One element of an array against an $elemMatch.
+// Tests one element of an array against an $elemMatch.
 static bool element_matches(const struct match_node *n, const bson_value_t *v) {
   struct subject s = {.mode = OF_VALUE, .value = v};
   if (n->kind == MATCH_ELEM_OBJECT) {
@@ -52,14 +56,14 @@ static bool is_elem_match(const struct match_node *n) {
   return n->kind == MATCH_ELEM_OBJECT || n->kind == MATCH_ELEM_VALUE;
 }
 
-// A value where the path ends, itself.
+// Tests the value at the end of the path as a whole.
 static bool test_value(const struct match_node *n, const bson_value_t *v, int *position) {
   return is_elem_match(n) ? elem_match(n, v, position) : n->test(n, v);
 }
 
-// A value where the path ends, reached by a field's name: arrays are looked into.
+// Tests the value that a field name has reached at the end of the path. If it is an array, its elements are tested too.
 static bool test_leaf(const struct match_node *n, const bson_value_t *v, int *position) {
-  // $elemMatch and $size speak of the array; for $exists its elements say nothing new.
+  // $elemMatch and $size apply to the array itself, and the elements cannot change the result of $exists.
   bool looks_into = !is_elem_match(n) && n->kind != MATCH_SIZE && n->kind != MATCH_EXISTS;
   if (looks_into && value_is_array(v)) {
     struct elements e = elements_in(v->value.v_doc.data, v->value.v_doc.data_len);
@@ -74,7 +78,7 @@ static bool test_leaf(const struct match_node *n, const bson_value_t *v, int *po
   return test_value(n, v, position);
 }
 
-// The element itself picked by index, with the rest of the path behind it.
+// Continues the walk at an element that a numeric component has selected.
 static bool walk_index(const struct match_node *n, size_t part, const bson_value_t *v, int *position);
 
 static bool walk_array(const struct match_node *n, size_t part, const bson_value_t *array, int *position) {
@@ -85,7 +89,7 @@ static bool walk_array(const struct match_node *n, size_t part, const bson_value
     if (!document && i != index) continue;
     const bson_value_t *v = bson_iter_value(&it);
     if (document && walk_doc(n, part, v->value.v_doc.data, v->value.v_doc.data_len, position)) {
-      // Of nested arrays the outermost that was looked through counts.
+      // With nested arrays, the position is that in the outermost array that was traversed.
       if (position) *position = i;
       return true;
     }
@@ -95,13 +99,13 @@ static bool walk_array(const struct match_node *n, size_t part, const bson_value
 }
 
 static bool walk_index(const struct match_node *n, size_t part, const bson_value_t *v, int *position) {
-  // Who names an element does not learn which one matched.
+  // An element that the path selects by its index is not reported in *position.
   if (part + 1 == n->n_parts) return test_value(n, v, position);
   if (value_is_doc(v)) return walk_doc(n, part + 1, v->value.v_doc.data, v->value.v_doc.data_len, position);
   return value_is_array(v) && walk_array(n, part + 1, v, position);
 }
 
-// v was reached by the name of component part - 1.
+// Continues the walk at `v`, which is the value of the field that component part - 1 names.
 static bool walk_value(const struct match_node *n, size_t part, const bson_value_t *v, int *position) {
   if (part == n->n_parts) return test_leaf(n, v, position);
   if (value_is_doc(v)) return walk_doc(n, part, v->value.v_doc.data, v->value.v_doc.data_len, position);
@@ -125,7 +129,7 @@ static bool evaluate_expr(const struct match_node *n, const struct subject *s) {
   bson_value_t result;
   struct error *failure = r->failure.code ? NULL : &r->failure;
   bool ok = expression_eval(n->expr, r->scratch, doc, &result, failure);
-  if (!ok && r->budget && r->budget->left <= 0) r->interrupted = true; // its look said no
+  if (!ok && r->budget && r->budget->left <= 0) r->interrupted = true; // the budget has ended the evaluation
   bool truthy = ok && !value_is_nullish(&result) && value_truthy(&result);
   arena_reset(r->scratch);
   return truthy;

@@ -1,4 +1,4 @@
-// Decimal128 arithmetic over GMP integers: taking apart, putting together with one rounding, and the four operations.
+// Decimal128 arithmetic with GMP integers: unpacking, packing with a single rounding, and the four basic operations.
 #include "common/query/numbers/decimal_internal.h"
 
 #include <math.h>
@@ -88,7 +88,7 @@ static bool rounds_up(enum decimal_rounding how, bool negative, int against_half
 void decimal_shift_right(mpz_t n, uint64_t power, enum decimal_rounding how, bool negative, bool sticky) {
   mpz_t divisor, rest;
   mpz_inits(divisor, rest, NULL);
-  // Past all digits nothing but the fact that there was something matters.
+  // A shift beyond all digits can be capped, because rounding then depends only on whether the number was zero.
   uint64_t most = decimal_length(n) + 1;
   decimal_power_of_ten(divisor, power < most ? power : most);
   mpz_tdiv_qr(n, rest, n, divisor);
@@ -100,7 +100,7 @@ void decimal_shift_right(mpz_t n, uint64_t power, enum decimal_rounding how, boo
   mpz_clears(divisor, rest, NULL);
 }
 
-// Brings coefficient and exponent into the format's range. false: too large.
+// Brings the coefficient and the exponent into the format's range. Returns false if the number is too large.
 static bool fit(struct decimal *d, bool sticky) {
   size_t digits = decimal_length(d->coefficient);
   uint64_t drop = digits > DECIMAL_DIGITS ? digits - DECIMAL_DIGITS : 0;
@@ -140,7 +140,7 @@ bson_decimal128_t decimal_pack(const struct decimal *d, bool sticky) {
   r.exponent = d->exponent;
   r.negative = d->negative;
   if (sticky && decimal_length(r.coefficient) <= DECIMAL_DIGITS) {
-    // Room behind the last digit, so that what follows it takes part in the one rounding.
+    // Append a zero digit, so that the inexact remainder (`sticky`) takes part in the single rounding.
     mpz_mul_ui(r.coefficient, r.coefficient, 10);
     r.exponent--;
   }
@@ -301,7 +301,7 @@ bson_decimal128_t decimal_divide(bson_decimal128_t x, bson_decimal128_t y) {
     return mpz_sgn(a.coefficient) == 0 ? decimal_nan() : decimal_infinity(negative);
   }
   int64_t ideal = a.exponent - b.exponent;
-  // Enough digits that the quotient has two more than are kept.
+  // Scale the dividend so that the quotient has two more digits than the result keeps.
   uint64_t shift = decimal_length(b.coefficient) + DECIMAL_DIGITS + 2;
   decimal_lower_exponent(&a, a.exponent - (int64_t)shift);
   mpz_t rest;
@@ -335,7 +335,7 @@ bson_decimal128_t decimal_sqrt(bson_decimal128_t x) {
   if (a.negative && !zero) return decimal_nan();
   if (a.kind == DECIMAL_INFINITE) return x;
   int64_t ideal = a.exponent >= 0 ? a.exponent / 2 : -((1 - a.exponent) / 2);
-  // An even exponent, and twice the digits that are kept.
+  // Scale the operand to an even exponent, and to twice as many digits as the result keeps.
   int64_t lower = a.exponent - 2 * (DECIMAL_DIGITS + 2);
   if (lower % 2) lower--;
   decimal_lower_exponent(&a, lower);
@@ -353,7 +353,7 @@ bson_decimal128_t decimal_round(bson_decimal128_t x, int places, enum decimal_ro
   struct decimal a __attribute__((cleanup(decimal_clear)));
   decimal_unpack(&a, x);
   if (a.kind != DECIMAL_FINITE) return x;
-  if (a.exponent >= -(int64_t)places) { // zeros up to there, as far as there is room
+  if (a.exponent >= -(int64_t)places) { // pad with zeros up to that place, within the limit of 34 digits
     int64_t lowest = a.exponent - DECIMAL_DIGITS + (int64_t)decimal_length(a.coefficient);
     if (mpz_sgn(a.coefficient) == 0 || lowest < -(int64_t)places) lowest = -(int64_t)places;
     decimal_lower_exponent(&a, lowest < a.exponent ? lowest : a.exponent);

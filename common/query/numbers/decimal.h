@@ -14,11 +14,11 @@ bool decimal_is_negative(bson_decimal128_t d);
 bson_decimal128_t decimal_from_i64(int64_t n);
 bson_decimal128_t decimal_from_double(double d);       // to 15 digits, as MongoDB converts doubles
 bson_decimal128_t decimal_from_double_exact(double d); // to 34 digits; fewer if they hold all of it
-// Rounds what has more than 34 digits. false: it is no number, or too large.
+// Parses a decimal, and rounds it to 34 digits. Returns false if the text is not a number or is too large.
 bool decimal_from_text(const char *text, bson_decimal128_t *out);
-bson_decimal128_t decimal_of(const bson_value_t *v); // any number
+bson_decimal128_t decimal_of(const bson_value_t *v); // Converts a number of any type.
 double decimal_to_double(bson_decimal128_t d);
-// Truncated towards zero. false: NaN, infinite or out of range.
+// Truncates towards zero. Returns false if the decimal is NaN, infinite or out of range.
 bool decimal_to_i64(bson_decimal128_t d, int64_t *out);
 
 bson_decimal128_t decimal_add(bson_decimal128_t a, bson_decimal128_t b);
@@ -30,15 +30,16 @@ bson_decimal128_t decimal_abs(bson_decimal128_t d);
 bson_decimal128_t decimal_sqrt(bson_decimal128_t d); // NaN below zero
 
 enum decimal_rounding { DECIMAL_HALF_EVEN, DECIMAL_TRUNCATE, DECIMAL_FLOOR, DECIMAL_CEILING };
-// To exactly `places` digits behind the point (negative: before it), or 34 in all.
+// Rounds to exactly `places` digits after the point, or before it if `places` is negative. The result has at most 34
+// digits.
 bson_decimal128_t decimal_round(bson_decimal128_t d, int places, enum decimal_rounding how);
 
-// Correct to 34 digits but for the last one.
+// These functions return 34 digits, of which only the last may be wrong.
 bson_decimal128_t decimal_exp(bson_decimal128_t d);
-bson_decimal128_t decimal_ln(bson_decimal128_t d); // of a positive number
+bson_decimal128_t decimal_ln(bson_decimal128_t d); // The argument must be positive.
 bson_decimal128_t decimal_log10(bson_decimal128_t d);
-bson_decimal128_t decimal_log(bson_decimal128_t d, bson_decimal128_t base); // of positive numbers
-// With all 34 digits, as MongoDB's library gives it: 2^3 is 8.000000000000000000000000000000000.
+bson_decimal128_t decimal_log(bson_decimal128_t d, bson_decimal128_t base); // Both arguments must be positive.
+// Returns all 34 digits, as MongoDB's library does. For example, 2^3 is 8.000000000000000000000000000000000.
 bson_decimal128_t decimal_pow(bson_decimal128_t base, bson_decimal128_t exponent);
 
 #endif

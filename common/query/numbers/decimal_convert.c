@@ -8,7 +8,7 @@
 
 bool decimal_from_text(const char *text, bson_decimal128_t *out) {
   if (bson_decimal128_from_string(text, out)) return true;
-  // libbson refuses what does not fit exactly.
+  // libbson rejects a text that does not fit exactly, so this code parses and rounds it.
   struct decimal d __attribute__((cleanup(decimal_clear)));
   decimal_init(&d);
   const char *at = text + (*text == '-' || *text == '+');
@@ -59,7 +59,7 @@ bson_decimal128_t decimal_from_double(double v) {
 
 // Whether a finite double has no more digits than a decimal holds.
 static bool fits_decimal(double v) {
-  enum { MOST_DIGITS = 767 }; // of any double
+  enum { MOST_DIGITS = 767 }; // the most significant digits that a double can have
   char text[MOST_DIGITS + 16];
   (void)snprintf(text, sizeof text, "%.*e", MOST_DIGITS - 1, fabs(v));
   return strspn(text + 1 + DECIMAL_DIGITS, "0") == MOST_DIGITS - DECIMAL_DIGITS;

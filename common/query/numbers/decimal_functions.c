@@ -1,7 +1,8 @@
 // exp, ln, log10 and pow of Decimal128.
 //
-// Computed in fixed point: GMP integers that stand for their value times 10^SCALE. Of the SCALE digits 34 are wanted;
-// results near zero (ln of 1.000...01) lose up to 34 more, reducing arguments and squaring back lose about 10.
+// They are computed in fixed point, with GMP integers that hold a value times 10^SCALE. A result needs 34 of the SCALE
+// digits. A result near zero, such as the ln of 1.000...01, loses up to 34 more, and reducing the argument and squaring
+// the result lose about 10.
 #include <math.h>
 
 #include "common/query/numbers/decimal_internal.h"
@@ -10,14 +11,15 @@ enum {
   SCALE = 110,
   LN_ROOTS = 16, // square roots taken to bring an argument near 1
   EXP_HALVINGS = 20,
-  POW_DIGITS = 120, // kept of intermediate powers
+  POW_DIGITS = 120, // the digits that intermediate powers keep
 };
 
 static void scale_of(mpz_t out) {
   decimal_power_of_ten(out, SCALE);
 }
 
-// m = ln(m), m >= 1 in fixed point: 2^k * 2 * atanh((r - 1) / (r + 1)) with r the 2^k-th root of m.
+// Replaces m, which must be at least 1, with ln(m) in fixed point. It computes 2^k * 2 * atanh((r - 1) / (r + 1)),
+// where r is the 2^k-th root of m.
 static void fixed_ln(mpz_t m) {
   mpz_t one, y, square, term, sum;
   mpz_inits(one, y, square, term, sum, NULL);
@@ -49,7 +51,8 @@ static void fixed_ln10(mpz_t out) {
   fixed_ln(out);
 }
 
-// r = exp(r), 0 <= r < ln 10, in fixed point: a Taylor series of r / 2^k, squared k times.
+// Replaces r, which must be in [0, ln 10), with exp(r) in fixed point. It sums the Taylor series for r / 2^k, and
+// squares the result k times.
 static void fixed_exp(mpz_t r) {
   mpz_t one, term, sum;
   mpz_inits(one, term, sum, NULL);
@@ -140,7 +143,7 @@ bson_decimal128_t decimal_log(bson_decimal128_t x, bson_decimal128_t y) {
   decimal_unpack(&d, x);
   decimal_unpack(&base, y);
   if (!is_positive_finite(&d) || !is_positive_finite(&base)) return decimal_divide(decimal_ln(x), decimal_ln(y));
-  // Divided before it is rounded.
+  // Divide the unrounded logarithms, so that the result is rounded only once.
   mpz_t of_base, scale;
   mpz_inits(of_base, scale, NULL);
   ln_of(of_base, &base);
@@ -153,11 +156,12 @@ bson_decimal128_t decimal_log(bson_decimal128_t x, bson_decimal128_t y) {
   decimal_clear(&d);
   decimal_unpack(&d, rounded);
   decimal_strip_zeros(&d, 0);
-  // A short one is exact; a long one ends in a zero by chance, and keeps it.
+  // A result with few significant digits is taken to be exact, and loses its trailing zeros. A long result ends in a
+  // zero only by chance, so it keeps that digit.
   return decimal_length(d.coefficient) <= DECIMAL_DIGITS / 2 ? decimal_pack(&d, false) : rounded;
 }
 
-// exp of a fixed-point number; consumes it.
+// Returns the exp of a fixed-point number. Overwrites `x`.
 static bson_decimal128_t exp_of(mpz_t x) {
   struct decimal d __attribute__((cleanup(decimal_clear)));
   decimal_init(&d);
@@ -180,8 +184,8 @@ static bson_decimal128_t exp_of(mpz_t x) {
   return out;
 }
 
-// A finite number in fixed point; what is behind the last digit is cut off. false: larger than any argument of
-// interest.
+// Converts a finite number to fixed point, truncating any further digits. Returns false if it has more than 40 digits
+// before the point, which exceeds every useful argument.
 static bool to_fixed(mpz_t out, const struct decimal *d) {
   if (d->exponent + (int64_t)decimal_length(d->coefficient) > 40) return false;
   mpz_set(out, d->coefficient);
@@ -240,7 +244,8 @@ static bson_decimal128_t power_of(const struct decimal *base, uint64_t n) {
     mpz_mul(square.coefficient, square.coefficient, square.coefficient);
     square.exponent *= 2;
     shorten(&square);
-    // Far beyond the format's range already: the sign decides, and numbers stay small.
+    // Stop once the exponent is far outside the format's range, so that the numbers stay small. Its sign decides
+    // between infinity and zero.
     if (out.exponent > 100000 || (n > 1 && square.exponent > 100000)) return decimal_infinity(out.negative);
     if (out.exponent < -100000 || (n > 1 && square.exponent < -100000)) return decimal_from_i64(0);
   }

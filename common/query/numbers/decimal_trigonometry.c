@@ -6,11 +6,12 @@
 #include "common/query/numbers/decimal_internal.h"
 
 enum {
-  BITS = 240,           // of results: 34 digits, and as many that may cancel out
-  BITS_TEN_DIGITS = 34, // a little more than ten digits need
+  BITS = 240,           // the precision of results: 34 digits, and as many again for cancellation
+  BITS_TEN_DIGITS = 34, // slightly more bits than ten decimal digits need
 };
 
-// Exactly but for fractions of far more digits than count: the sine of a large number depends on its last one.
+// Converts a decimal with enough precision to keep its integer part exact, because the sine of a large number depends
+// on its last digit. Only insignificant digits of the fraction are lost.
 static void init_from(mpfr_t out, bson_decimal128_t x) {
   char text[BSON_DECIMAL128_STRING];
   struct decimal d __attribute__((cleanup(decimal_clear)));

@@ -1,4 +1,4 @@
-// Functions of Decimal128 that the MPFR library has: trigonometry. Correct to 34 digits.
+// The trigonometric functions of Decimal128, which use the MPFR library. They are correct to 34 digits.
 #ifndef SHARDLET_QUERY_DECIMAL_TRIGONOMETRY_H
 #define SHARDLET_QUERY_DECIMAL_TRIGONOMETRY_H
 

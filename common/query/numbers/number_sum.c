@@ -10,7 +10,7 @@ int number_width(bson_type_t type) {
   return type == BSON_TYPE_INT32 ? 0 : type == BSON_TYPE_INT64 ? 1 : type == BSON_TYPE_DOUBLE ? 2 : 3;
 }
 
-// Knuth's two-sum: returns what the addition loses.
+// Adds with Knuth's two-sum algorithm, and returns the rounding error.
 static double add_to(double *to, double v) {
   double before = *to;
   *to += v;
@@ -29,7 +29,7 @@ static void add_in_order(struct number_sum *s, double v) {
   s->owed += add_to(&s->running, with_owed);
 }
 
-// In two parts, each of which a double holds exactly.
+// Adds an int64. A large one is split into two parts, each of which a double holds exactly.
 static void add_long(struct number_sum *s, int64_t n) {
   int64_t low = n % ((int64_t)1 << 32);
   s->integers += n;
@@ -69,7 +69,7 @@ void number_sum_add(struct number_sum *s, const bson_value_t *v) {
   }
 }
 
-// With the integers among the doubles.
+// Returns a copy in which the sum of the integers has been added to that of the doubles.
 static struct number_sum as_doubles(const struct number_sum *s) {
   struct number_sum all = *s;
   double high = (double)s->integers;
@@ -86,7 +86,7 @@ double number_sum_double(const struct number_sum *s) {
 }
 
 static bson_decimal128_t integers_as_decimal(__int128 n) {
-  // In two halves, since decimals are made from int64s: high * 2^62 + low.
+  // Decimals can be made only from int64 values, so split the number into high * 2^62 + low.
   int64_t high = (int64_t)(n >> 62), low = (int64_t)(n & (((__int128)1 << 62) - 1));
   bson_decimal128_t scaled = decimal_multiply(decimal_from_i64(high), decimal_from_i64((int64_t)1 << 62));
   return decimal_add(scaled, decimal_from_i64(low));
@@ -114,8 +114,12 @@ bson_value_t number_sum_result(const struct number_sum *s) {
   return s->widest == BSON_TYPE_INT64 ? value_int64(n) : value_number(n);
 }
 
-// The shortest of three forms that loses nothing: an integer; [doubles' high and low, integers]; or [type, integers'
-// low and high half, doubles' high, low and plain sum, decimals (absent: none)].
+// Uses the shortest of three forms that loses nothing:
+//
+// - an integer
+// - [high and low part of the doubles, sum of the integers]
+// - [type, low and high half of the integers, high, low and plain sum of the doubles, sum of the decimals if there are
+//   any]
 bson_value_t number_sum_save(const struct number_sum *s, struct arena *a) {
   bool fits = s->integers == (int64_t)s->integers;
   if (s->widest == BSON_TYPE_EOD || (s->widest == BSON_TYPE_INT32 && s->integers == (int32_t)s->integers))

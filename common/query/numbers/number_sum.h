@@ -1,7 +1,12 @@
-// Sums of numbers of mixed types, as $sum and $avg make them: integers exactly, doubles with their rounding errors
-// carried along, decimals as decimals. A sum of doubles in one place has MongoDB's last bit, which depends on their
-// order; one that is joined from parts is rounded once, and does not depend on how documents are spread. The result has
-// the widest type that was added; an int32 sum that does not fit becomes an int64, that a double.
+// Sums numbers of mixed types for $sum and $avg. Integers are added exactly, doubles with compensation of their
+// rounding errors, and decimals as decimals.
+//
+// A sum of doubles that is computed in one place agrees with MongoDB's to the last bit, which depends on the order of
+// the operands. A sum that is merged from partial sums is rounded only once, so it does not depend on how the documents
+// are distributed.
+//
+// The result has the widest type that was added. An int32 sum that overflows becomes an int64, and an int64 sum that
+// overflows becomes a double.
 #ifndef SHARDLET_QUERY_NUMBER_SUM_H
 #define SHARDLET_QUERY_NUMBER_SUM_H
 
@@ -9,13 +14,13 @@
 
 #include "common/base/arena.h"
 
-struct number_sum {   // all zero: the sum of nothing, int32 0
+struct number_sum {   // a zeroed struct is the empty sum, an int32 0
   bson_type_t widest; // BSON_TYPE_EOD while nothing was added
   __int128 integers;
-  double high, low;     // of doubles: high + low, low holds what rounding cut off high
+  double high, low;     // the sum of the doubles is high + low, where low is the rounding error of high
   double plain;         // the ordinary sum, for infinities and NaN
-  double running, owed; // of integers and doubles in their order, and what goes into it with the next one
-  bool joined;          // from parts, which have no order
+  double running, owed; // the sum of integers and doubles in input order, and the error to add with the next operand
+  bool joined;          // the sum was merged from partial sums, so it has no input order
   bool has_decimal;
   bson_decimal128_t decimals;
 };
@@ -28,9 +33,9 @@ bson_value_t number_sum_result(const struct number_sum *s);
 double number_sum_double(const struct number_sum *s);
 bson_decimal128_t number_sum_decimal(const struct number_sum *s);
 
-// The state as a value in `a`, and a state joined with such a value: how a partial sum travels from a shard to the
-// router.
+// These functions transfer a partial sum from a shard to the router. number_sum_save() returns the state as a value in
+// `a`, and number_sum_merge() adds such a value to a state.
 bson_value_t number_sum_save(const struct number_sum *s, struct arena *a);
-bool number_sum_merge(struct number_sum *s, const bson_value_t *saved); // false: not such a value
+bool number_sum_merge(struct number_sum *s, const bson_value_t *saved); // Returns false if `saved` is malformed.
 
 #endif

@@ -3,7 +3,8 @@
 #include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/group_order.h"
 
-// A $group by one field, with no accumulator but $first.
+// If the stage groups by one field and has no accumulator but $first, returns that field's path. Otherwise returns
+// NULL.
 static const char *first_of(const struct stage *s) {
   if (stage_is(s, "$_internalGroupEnds")) {
     bson_value_t last = stage_option(s, "last"), by = stage_option(s, "by");

@@ -1,8 +1,8 @@
-// Which fields are read. See dependencies.h.
+// Determines which fields are read. See dependencies.h.
 //
-// Invariant: stages give the same for a document and for its projection to their dependencies. A projection to "a.b"
-// drops the scalars of an array `a`. An expression does not see that, but a filter, a sort and whatever writes below
-// `a` do: they depend on all of `a`.
+// The stages must give the same results for a document and for its projection to their dependencies. A projection to
+// "a.b" drops the scalars of an array `a`. An expression cannot notice that, but a filter, a sort and a write below `a`
+// can, so they depend on all of `a`.
 #include "common/query/pipeline/dependencies.h"
 
 #include "common/bson/field_subset.h"
@@ -33,7 +33,8 @@ void depend_on_top(struct dependencies *d, const char *path) {
   depend_on(d, path, strcspn(path, "."));
 }
 
-// A field that is set takes the place of the old one among the others: if any of it is needed, the old one is.
+// A field that is set keeps the position of the old field. If any part of the new field is needed, the old field is
+// therefore needed too.
 static void depend_on_written(struct dependencies *d, const char *path) {
   bool needed = strchr(path, '.');
   for (size_t i = 0; i < d->n; i++) needed |= path_begins(d->paths[i], path);
@@ -60,7 +61,8 @@ void depend_on_expression(struct dependencies *d, const bson_value_t *spec) {
     const char *name = bson_iter_key(&it);
     const bson_t *arguments = ITER_DOC(&it);
     if (strcmp(name, "$literal") == 0) continue;
-    if (strcmp(name, "sortBy") == 0) depend_on_sort(d, arguments); // of $top and its kin, of windows
+    // Accumulators such as $top, and window functions, have a sort pattern in `sortBy`.
+    if (strcmp(name, "sortBy") == 0) depend_on_sort(d, arguments);
     d->whole |= strcmp(name, "$getField") == 0 && !doc_has(arguments, "input");
     d->unsteady |= strcmp(name, "$rand") == 0 || strcmp(name, "$meta") == 0 || strcmp(name, "$function") == 0;
     depend_on_expression(d, bson_iter_value(&it));
@@ -93,13 +95,14 @@ void depend_on_condition(struct dependencies *d, const char *name, const bson_va
 
 void depend_on_sort(struct dependencies *d, const bson_t *pattern) {
   for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
-    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) depend_on_top(d, bson_iter_key(&it)); // else by $meta
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) depend_on_top(d, bson_iter_key(&it)); // a document is a $meta, not a field
   }
 }
 
 // --- stages ---
 
-// The stage makes new documents: what is needed of those says nothing of its input.
+// Clears the dependencies at a stage that builds new documents, because the fields of its results are unrelated to
+// those of its input.
 static void begin_anew(struct dependencies *d) {
   *d = (struct dependencies){.arena = d->arena};
 }
@@ -247,7 +250,7 @@ const bson_t *dependencies_projection(const struct dependencies *d) {
     BSON_APPEND_BOOL(spec, d->paths[i], true);
     id |= path_begins(d->paths[i], "_id");
   }
-  if (!d->n) BSON_APPEND_BOOL(spec, "noFieldsNeeded", true); // it has to name one
+  if (!d->n) BSON_APPEND_BOOL(spec, "noFieldsNeeded", true); // a $project must name at least one field
   if (!id) BSON_APPEND_BOOL(spec, "_id", false);
   return spec;
 }

@@ -1,4 +1,4 @@
-// Pipelines: what all stages share, and running them.
+// The code that all stages share, and the execution of a pipeline.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -19,7 +19,8 @@ bson_value_t stage_option(const struct stage *s, const char *name) {
   bson_value_t found = value_missing();
   bson_iter_t it;
   if (!value_is_doc(&s->spec)) return found;
-  for (value_iter(&s->spec, &it); bson_iter_find(&it, name);) found = *bson_iter_value(&it); // as parsers: the last
+  // If the field is repeated, the last one wins, as it does in the parsers.
+  for (value_iter(&s->spec, &it); bson_iter_find(&it, name);) found = *bson_iter_value(&it);
   return found;
 }
 
@@ -58,7 +59,7 @@ const struct collation *pipeline_collation(const struct pipeline *p) {
   return p->vars ? p->vars->collation : NULL;
 }
 
-// s NULL: the source.
+// Reads the next document of the stage, or of the source if `s` is NULL.
 static bool next_of(struct pipeline *p, struct stage *s, const bson_t **doc, struct error *err) {
   if (s) return s->type->next(s, doc, err);
   *doc = NULL;
@@ -67,7 +68,7 @@ static bool next_of(struct pipeline *p, struct stage *s, const bson_t **doc, str
 
 static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct error *err) {
   if (!budget_spend(pipeline_budget(p), 1, err)) return false;
-  // Those that pass on what they get.
+  // Skip the stages that pass their input on unchanged.
   while (end > p->first && (p->stages[end - 1]->absorbed || !p->stages[end - 1]->type->next)) end--;
   struct stage *s = end > p->first ? p->stages[end - 1] : NULL;
   if (!p->watched) return next_of(p, s, doc, err);
@@ -83,7 +84,8 @@ void stage_recall_metadata(const struct stage *s) {
   memcpy(pipeline_metadata(s->pipeline)->value, s->pulled, sizeof s->pulled);
 }
 
-// The stages before find the metadata as they left them: an $unwind gives several documents with the same.
+// Restores the metadata of the last pulled document before it pulls the next one. An earlier stage such as $unwind
+// returns several documents with the same metadata, and it does not set them again.
 static bool pull_described(struct stage *s, struct metadata *m, const bson_t **doc, struct error *err) {
   stage_recall_metadata(s);
   if (!pull_from(s->pipeline, s->at, doc, err)) return false;

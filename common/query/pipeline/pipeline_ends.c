@@ -1,4 +1,4 @@
-// The stages at the ends of a pipeline, whose work its caller does or may take over.
+// The first and last stages of a pipeline, which the caller executes or may take over.
 #include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/projection_internal.h"

@@ -64,7 +64,8 @@ void pipeline_describe(const struct pipeline *p, bson_t *array) {
       s->type->describe(s, stage);
     else
       stage_describe_spec(s->type->name, &s->spec, stage);
-    if (s->type->next && !s->absorbed) effort = s->effort; // else it passes on what it gets
+    // Any other stage passes its input on, so it reports the effort of the stage before it.
+    if (s->type->next && !s->absorbed) effort = s->effort;
     if (p->watched) describe_effort(&s->spill, effort, stage);
     bson_array_end_doc(&stages, stage);
   }

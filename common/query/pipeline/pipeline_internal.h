@@ -17,8 +17,8 @@ struct stage_parser {
   struct variables *vars;
   bool inside_facet;
   bool is_part;       // see pipeline_part.h
-  const char *inside; // the stage whose sub-pipeline this is, "$lookup"; NULL = none
-  int depth;          // of sub-pipelines
+  const char *inside; // the stage that contains this sub-pipeline, such as "$lookup"; NULL = none
+  int depth;          // the nesting depth of sub-pipelines
   struct error *err;
 };
 
@@ -28,24 +28,26 @@ enum stage_placement {
   PLACE_GROUP,  // a partial group on the shards, a merging one on the router
   PLACE_SORT,   // sorted on the shards, merged on the router
   PLACE_NEAR,   // on the shards, merged by distance on the router
-  PLACE_LIMIT,  // on the router; the shards give no more than it and the $skip and $limit behind it read
-  PLACE_SAMPLE, // lots are drawn on the shards, and compared on the router
-  PLACE_FACET,  // each facet is split, if that leaves less to send for all of them
-  PLACE_MERGER, // on the router, as is everything behind it
+  // on the router; each shard returns only as many documents as this and the following $skip and $limit stages read.
+  PLACE_LIMIT,
+  PLACE_SAMPLE, // the shards draw random sort keys, and the router merges by them
+  PLACE_FACET,  // each facet is split, provided that all of them reduce the data to send
+  PLACE_MERGER, // on the router, like all later stages
 };
 
 struct stage_type {
   const char *name;
-  // Prepares s->state from s->spec, or adds other stages instead (*added).
+  // Prepares s->state from s->spec. Alternatively, it adds other stages in this stage's place and sets *added.
   bool (*parse)(struct stage_parser *p, struct stage *s, bool *added);
-  // The next document, valid until the next call; *doc NULL at the end. NULL: passes its source's documents on.
+  // Returns the next document, which is valid until the next call, or sets *doc to NULL at the end. If the hook is
+  // NULL, the stage passes its input on unchanged.
   bool (*next)(struct stage *s, const bson_t **doc, struct error *err);
   void (*describe)(const struct stage *s, bson_t *out); // NULL: {name: spec}
   enum stage_placement placement;
   bool initial; // only as the first stage: produces documents
   bool writes;  // only as the last stage
   bool on_router;
-  bool refused; // known to MongoDB, not to us
+  bool refused; // MongoDB has this stage, but shardlet does not support it
   bool foreign; // reads other collections
 };
 
@@ -64,10 +66,10 @@ struct stage {
   struct pipeline *pipeline;
   bson_value_t spec;
   void *state;
-  struct arena *scratch;          // of the document given out last; emptied by stage_pull()
-  size_t at;                      // in the pipeline
-  bool absorbed;                  // the stage before does its work
-  const struct transform *narrow; // leaves what is needed of the documents that it pulls; NULL: all is
+  struct arena *scratch;          // holds the last returned document; stage_pull() empties it
+  size_t at;                      // the stage's position in the pipeline
+  bool absorbed;                  // the previous stage does this stage's work
+  const struct transform *narrow; // reduces each pulled document to the needed fields; NULL = all
   struct stage_fields fields;
   struct spill spill; // see stage_spill()
   struct stage_effort effort;
@@ -81,11 +83,11 @@ struct pipeline {
   size_t n, cap;
   size_t first; // stages before this one were taken over by the caller
   struct doc_source source;
-  struct pipeline *outer;           // of a $facet's part
-  const struct pipeline_host *host; // of the outermost one
-  bool foreign;                     // of the outermost one: some stage reads other collections
-  struct spill_options spilling;    // of the outermost one
-  bool watched;                     // efforts are kept
+  struct pipeline *outer;           // in a facet, the pipeline that contains the $facet
+  const struct pipeline_host *host; // set only in the outermost pipeline
+  bool foreign;                     // some stage reads other collections; set only in the outermost pipeline
+  struct spill_options spilling;    // set only in the outermost pipeline
+  bool watched;                     // execution statistics are collected for explain
   struct stage_effort source_effort;
 };
 
@@ -112,33 +114,37 @@ const struct stage_type *stage_type_find(const char *name); // stage_table.c, wh
 
 const struct collation *pipeline_collation(const struct pipeline *p); // NULL = simple
 
-// Adds a stage {name: spec} behind those that are there; spec is copied.
+// Parses {name: spec} and appends it to the pipeline. `spec` is copied.
 bool pipeline_add_stage(struct stage_parser *p, const char *name, const bson_value_t *spec);
 struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t *stages);
-void pipeline_append(struct pipeline *p, struct stage *s); // one that is parsed
+void pipeline_append(struct pipeline *p, struct stage *s); // Appends a stage that is already parsed.
 // Tells each $sort of the $limit behind it, and each $lookup of its $unwind.
 void pipeline_join_neighbours(struct pipeline *p);
 
 bool stage_is(const struct stage *s, const char *name);
 bson_value_t stage_option(const struct stage *s, const char *name); // a field of its specification, or missing
-struct arena *stage_arena(const struct stage *s); // another one, to be reset at will; it goes with the pipeline
+// Returns a further arena, which the stage may reset at any time. It is freed with the pipeline.
+struct arena *stage_arena(const struct stage *s);
 
-// The next document of the stage before; empties the stage's scratch first.
+// Empties the stage's scratch arena, and then reads the next document from the previous stage.
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err);
-void stage_recall_metadata(const struct stage *s); // that document is the present one again
+// Restores the metadata of the document that the stage pulled last.
+void stage_recall_metadata(const struct stage *s);
 
-// The stage's memory and disk.
+// Returns the stage's memory limit and its means of spilling to disk.
 struct spill *stage_spill(struct stage *s, enum spill_kind kind);
-struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit); // that uses them
+// Returns a sorter that uses the stage's memory limit and disk.
+struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit);
 bool stage_next_sorted(struct sorter *x, const bson_t **doc, struct error *err);
-// For what no disk helps with, such as one group. Sets ExceededMemoryLimit, returns false.
+// Sets ExceededMemoryLimit and returns false. Use it if spilling cannot help, for example because a single group is too
+// large.
 bool stage_memory_exceeded(const struct stage *s, struct error *err);
 
-// $sort and $limit, for splitting and for those who sort by index.
-const struct sort *stage_sort_of(const struct stage *s, int64_t *limit); // NULL: no $sort
-const struct sort *stage_near_sort(const struct stage *s);               // of $geoNear: by its distance
+// These functions expose $sort and $limit to the code that splits a pipeline or sorts by an index.
+const struct sort *stage_sort_of(const struct stage *s, int64_t *limit); // NULL if it is not a $sort
+const struct sort *stage_near_sort(const struct stage *s);               // Returns the sort by distance of a $geoNear.
 void stage_sort_set_limit(struct stage *s, int64_t limit);
-// How many documents the $skip and $limit stages at the beginning of these read at most; 0 = all.
+// Returns the most documents that the leading $skip and $limit stages of the list read, or 0 if there is no limit.
 int64_t stages_read_at_most(struct stage *const *stages, size_t n);
 
 const struct projection *stage_projection_of(const struct stage *s); // NULL: no $project, $addFields or $unset
@@ -153,13 +159,14 @@ const struct facet *stage_facets_of(const struct stage *s); // NULL: no $facet, 
 #define STAGE_CARRY_METADATA "$_internalCarryScore"
 #define STAGE_TAKE_METADATA "$_internalTakeScore"
 
-// The field in which $_internalSampleLots, a shard's half of $sample, tells what a document drew.
+// The field in which $_internalSampleLots, a shard's half of $sample, stores the random sort key of a document.
 #define SAMPLE_LOT "\x01lot"
 
-// Where an $unwind leads; *index_path NULL: no index is wanted. false: no $unwind.
+// Returns false unless the stage is an $unwind, and otherwise reads its options. *index_path is NULL without
+// includeArrayIndex.
 bool stage_unwind_of(const struct stage *s, const char **path, const char **index_path, bool *preserve);
 
-// Gives a $lookup the work of the $unwind of its results right behind it.
+// Makes a $lookup do the work of the $unwind of its results, which must directly follow it.
 void stage_lookup_absorb(struct stage *s, struct stage *behind);
 // Each appends a $match to the stage's sub-pipeline, and copies the filter. Only a $unionWith changes its specification.
 void stage_lookup_restrict(struct stage *s, const bson_t *filter);
@@ -170,11 +177,14 @@ void stage_union_narrow(struct stage *s, const bson_t *projection);
 // The two halves of a $group, as specifications.
 const bson_t *stage_group_partial(struct arena *a, const struct stage *s);
 const bson_t *stage_group_merge(struct arena *a, const struct stage *s);
-// Whether it is a $group that has no accumulators but $first and (*last) $last; one that counts all and no more.
+// stage_group_takes_ends() returns true for a $group whose accumulators are all $first or $last, and sets *last if one
+// is $last. stage_group_only_counts() returns true for a $group that only counts all documents.
 bool stage_group_takes_ends(const struct stage *s, bool *last);
 bool stage_group_only_counts(const struct stage *s);
-bool stage_group_collects(const struct stage *s); // of a $group: its values grow with the documents
-// What a document is grouped by: the value, in the stage's scratch, and in *key bytes that are equal within a group.
+// Returns true if the values of a $group grow with the number of documents.
+bool stage_group_collects(const struct stage *s);
+// Evaluates the _id by which a document is grouped. *id is allocated from the stage's scratch arena, and *key gets
+// bytes that are equal within a group.
 bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
                      struct error *err);
 

@@ -1,4 +1,4 @@
-// Parsing pipelines: which stage may stand where.
+// Parses pipelines, and checks that each stage is allowed in its position.
 #include <string.h>
 
 #include "common/query/pipeline/pipeline_internal.h"
@@ -51,7 +51,7 @@ bool pipeline_add_stage(struct stage_parser *p, const char *name, const bson_val
   if (type->foreign) outermost(pipe)->foreign = true;
   bool added = false;
   if (type->parse && !type->parse(p, s, &added)) return false;
-  if (added) return true; // other stages stand for it
+  if (added) return true; // the parser has added other stages in its place
   s->scratch = stage_arena(s);
   pipeline_append(pipe, s);
   return true;

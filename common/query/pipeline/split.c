@@ -1,8 +1,8 @@
 // Splits a pipeline between shards and a router.
 //
-// Stages that look at one document at a time run on the shards, up to the first one that needs all documents; that one
-// is divided as its placement says, and everything behind it runs on the router. Only the fields that the router's part
-// depends on leave the shards.
+// Stages that process one document at a time run on the shards, up to the first stage that needs all documents. That
+// stage is divided according to its placement, and all later stages run on the router. The shards send only the fields
+// on which the router's part depends.
 #include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/group_order.h"
 #include "common/query/variables.h"
@@ -19,12 +19,12 @@ struct half {
 
 struct halves {
   struct arena *arena;
-  bool described; // metadata are asked for, which only a plain stream of documents carries
+  bool described; // the pipeline uses metadata, which only a plain stream of documents can carry
   struct half shards, merger;
   const bson_t *merge_sort;
   bool divided; // some stage needs the documents of all shards
   bool partial; // the shards give partial results instead of documents
-  bool reduced; // what they give is less than all documents have, and fits into replies
+  bool reduced; // the shards return less data than all documents have, and it fits into replies
 };
 
 static struct stages behind(struct stages list, size_t n) {
@@ -96,7 +96,8 @@ static void divide_group(struct halves *h, const struct stage *s) {
   h->reduced = !stage_group_collects(s);
 }
 
-// Each shard draws as many as are asked for and tells their lots; the least lots of all win.
+// Each shard samples the requested number of documents, and returns them with their random sort keys. The router keeps
+// the documents with the smallest keys.
 static void divide_sample(struct halves *h, const struct stage *s) {
   bson_value_t size = stage_option(s, "size");
   bson_t *by_lot = doc_of_int32(h->arena, SAMPLE_LOT, 1);
@@ -107,7 +108,8 @@ static void divide_sample(struct halves *h, const struct stage *s) {
   append(&h->merger, "$unset", value_str(SAMPLE_LOT));
 }
 
-// A facet's stages, behind the $sort that stands before the $facet (NULL: none) unless they only count.
+// Returns a facet's stages, preceded by the $sort before the $facet, which may be NULL. The sort is omitted if the
+// facet only counts.
 static struct stages facet_stages(struct arena *a, struct stage *sort, const struct pipeline *p) {
   if (!sort || (p->n && stage_group_only_counts(p->stages[0]))) return (struct stages){p->stages, p->n};
   struct stage **list = arena_alloc(a, (p->n + 1) * sizeof *list);
@@ -116,7 +118,8 @@ static struct stages facet_stages(struct arena *a, struct stage *sort, const str
   return (struct stages){list, p->n + 1};
 }
 
-// Splits each facet. false: one needs all documents on the router, so the others may as well read them there.
+// Splits each facet. Returns false if one facet needs all documents on the router, because the others can then read
+// them there too.
 static bool divide_facet(struct halves *h, struct stage *sort, const struct stage *s) {
   if (h->described || !stage_is(s, "$facet")) return false;
   bson_t *shards = arena_bson(h->arena), *merger = arena_bson(h->arena);
@@ -139,7 +142,7 @@ static void divide_sorted(struct halves *h, struct stages list, const struct sor
   limit_shards(h, behind(list, 1));
 }
 
-// Divides the first of the stages, which ends the shards' part. Returns how many are done with.
+// Divides the first stage of the list, which ends the shards' part. Returns the number of stages that it has consumed.
 static size_t divide(struct halves *h, struct stages list) {
   struct stage *s = list.at[0];
   int64_t limit;
@@ -157,7 +160,7 @@ static size_t divide(struct halves *h, struct stages list) {
   }
 }
 
-// --- the whole ---
+// --- the whole pipeline ---
 
 static size_t count_for_shards(struct stages list) {
   size_t n = 0;

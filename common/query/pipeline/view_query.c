@@ -122,7 +122,7 @@ static bool check_collation(struct arena *a, const bson_t *command, const struct
          error_set(err, ERR_OptionNotSupportedOnView, "Cannot override a view's default collation");
 }
 
-// What belongs to the command and not to its kind.
+// Copies the options that the aggregate takes over unchanged from any kind of command.
 static void add_common(bson_t *to, const bson_t *command) {
   static const char *const same[] = {"let",
                                      "maxTimeMS",
@@ -194,14 +194,14 @@ bool view_command(struct arena *a, const bson_t *command, const struct resolved_
   return true;
 }
 
-// --- the answer ---
+// --- the reply ---
 
 // Fields that every reply gets when it is sent.
 static bool belongs_to_reply(const char *name) {
   return name[0] == '$' || !strcmp(name, "ok") || !strcmp(name, "operationTime") || !strcmp(name, "readOnly");
 }
 
-// A reply with another `ns` in its cursor.
+// Copies a reply, and replaces the `ns` of its cursor.
 static void reply_named(const bson_t *from, const char *ns, bson_t *to) {
   bson_iter_t field;
   for (bson_iter_t it = doc_iter(from); bson_iter_next(&it);) {
@@ -220,7 +220,7 @@ static void reply_named(const bson_t *from, const char *ns, bson_t *to) {
   }
 }
 
-// The only document of the aggregate; false: there is none.
+// Finds the only document in the aggregate's reply. Returns false if there is none.
 static bool only_document(const bson_t *reply, bson_t *doc) {
   bson_t cursor, batch;
   return doc_doc(reply, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", &batch) && doc_doc(&batch, "0", doc);

@@ -1,5 +1,5 @@
-// Reading a view: the error that says what a namespace stands for, and the commands on it as aggregates on its
-// collection. Routers and members do the same with them.
+// Reads views. An error carries the view's definition, and the command is then rewritten as an aggregate on the
+// underlying collection. Routers and members share this code.
 #ifndef SHARDLET_QUERY_VIEW_QUERY_H
 #define SHARDLET_QUERY_VIEW_QUERY_H
 
@@ -8,23 +8,23 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 
-struct resolved_view {     // down to a collection, through all views between
-  const char *ns;          // the collection's
+struct resolved_view {     // a view that is resolved through all intermediate views to a collection
+  const char *ns;          // the namespace of that collection
   const bson_t *pipeline;  // an array of stages
   const bson_t *collation; // NULL = simple
 };
 
-// CommandOnShardedViewNotSupportedOnMongod, with {resolvedView: {ns, pipeline, collation}}. Returns false.
+// Sets CommandOnShardedViewNotSupportedOnMongod with {resolvedView: {ns, pipeline, collation}}, and returns false.
 bool view_error(struct error *err, struct arena *a, const char *view, const struct resolved_view *v);
-// Whether err is that one. *out lives in `a`.
+// Returns true if `err` is the error of view_error(). *out is allocated from `a`.
 bool view_of_error(struct arena *a, const struct error *err, struct resolved_view *out);
 
-// {aggregate: the collection, pipeline...} for a find, count, distinct or aggregate. err OptionNotSupportedOnView: with
-// another collation; InvalidPipelineOperator: an option that only collections have. For an explain of such a command,
-// the result is an explain of the aggregate.
+// Rewrites a find, count, distinct or aggregate as an aggregate on the view's collection. An explain of such a command
+// becomes an explain of the aggregate. Fails with OptionNotSupportedOnView if the command has a different collation,
+// and with InvalidPipelineOperator for an option that only collections support.
 bool view_command(struct arena *a, const bson_t *command, const struct resolved_view *v, const bson_t **out,
                   struct error *err);
-// What the command answers, from the aggregate's reply: of find and aggregate the cursor under the view's name.
+// Builds the command's reply from that of the aggregate. For find and aggregate, the cursor gets the view's namespace.
 void view_reply(const bson_t *command, const char *view, const bson_t *aggregated, bson_t *reply);
 
 #endif

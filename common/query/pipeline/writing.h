@@ -1,4 +1,4 @@
-// $merge and $out, parsed: what whoever runs the pipeline has to do with its documents.
+// The parsed form of $merge and $out, which tells the pipeline's caller how to write the results.
 #ifndef SHARDLET_QUERY_WRITING_H
 #define SHARDLET_QUERY_WRITING_H
 
@@ -8,9 +8,9 @@ enum merge_matched { MATCHED_MERGE, MATCHED_REPLACE, MATCHED_KEEP, MATCHED_FAIL,
 enum merge_missing { MISSING_INSERT, MISSING_DISCARD, MISSING_FAIL };
 
 struct writing_stage {
-  bool replaces;               // $out: the collection becomes what the pipeline gives; what follows is $merge's
-  const char *db, *collection; // db NULL: the pipeline's own
-  const char **on;             // fields that tell a document; n_on 0: what the collection has for it
+  bool replaces;               // true for $out, which replaces the collection with the results
+  const char *db, *collection; // if `db` is NULL, the pipeline's database is used
+  const char **on;             // the fields by which $merge identifies a document; if n_on is 0, the default applies
   size_t n_on;
   enum merge_matched matched;
   enum merge_missing missing;
@@ -20,9 +20,9 @@ struct writing_stage {
   const bson_t *time_series; // the normalized `timeseries` option of $out, or NULL
 };
 
-// The pipeline's last stage; NULL when it does not write.
+// Returns the pipeline's last stage if it writes, and NULL otherwise.
 const struct writing_stage *pipeline_writes(const struct pipeline *p);
-// Appends the variables that `update` sees, {name: value}, for one of the pipeline's documents: `new` is itself.
+// Appends the variables that `update` sees for one result of the pipeline, as {name: value}. `new` is that document.
 bool writing_variables(const struct writing_stage *w, struct arena *scratch, const bson_t *doc, bson_t *to,
                        struct error *err);
 

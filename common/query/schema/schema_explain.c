@@ -1,4 +1,4 @@
-// Tells why a value does not satisfy a schema, in MongoDB's words.
+// Explains why a value does not satisfy a schema, in MongoDB's words.
 #include "common/query/schema/schema_explain.h"
 
 #include "common/bson/doc_array.h"
@@ -19,7 +19,8 @@ size_t schema_size(const bson_value_t *v) {
   return v->value_type == BSON_TYPE_BINARY ? v->value.v_binary.data_len : OTHERS;
 }
 
-// Whether the rule speaks of a type that the schema does not allow: that is all there is to tell then.
+// Returns true if the rule applies only to a type that the schema does not allow. The explanation then reports just the
+// wrong type.
 static bool is_idle(const struct rule *r) {
   const struct rule *type = schema_rule(r->schema, "type");
   if (!type) type = schema_rule(r->schema, "bsonType");
@@ -99,7 +100,7 @@ void explain_unique(const struct rule *r, size_t *room, const bson_value_t *v, b
   if (schema_first_duplicate(r->schema, v, &duplicate)) doc_append_value(out, "duplicatedValue", &duplicate);
 }
 
-// The first of the elements from `first` on that the schema refuses.
+// Explains the first element from `first` on that the schema rejects.
 static void explain_each(const struct schema *s, size_t *room, const bson_value_t *v, int64_t first, const char *reason,
                          bson_t *out) {
   bson_iter_t it = value_elements(v);
@@ -173,7 +174,7 @@ void explain_properties(const struct rule *r, size_t *room, const bson_value_t *
   bson_array_end(out, &list);
 }
 
-// Of each pattern the first property that fails.
+// Explains the first failing property of each pattern.
 void explain_pattern_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
   struct bson_array list = BSON_ARRAY_BEGIN(out, "details");
   for (size_t i = 0; i < r->n && schema_continues(r->schema); i++) {
@@ -238,7 +239,7 @@ void explain_dependencies(const struct rule *r, size_t *room, const bson_value_t
   bson_array_end(out, &list);
 }
 
-// --- schemas together ---
+// --- combinations of schemas ---
 
 void explain_schemas(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
   struct bson_array list = BSON_ARRAY_BEGIN(out, "schemasNotSatisfied");

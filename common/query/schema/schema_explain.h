@@ -1,4 +1,5 @@
-// How a failure is told, keyword by keyword: what stands behind operatorName (schema_parse.c names them in its table).
+// The functions that explain the failure of each keyword. They append the fields that follow operatorName, and the
+// table in schema_parse.c refers to them.
 #ifndef SHARDLET_QUERY_SCHEMA_EXPLAIN_H
 #define SHARDLET_QUERY_SCHEMA_EXPLAIN_H
 

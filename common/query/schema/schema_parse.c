@@ -131,7 +131,7 @@ static bool parse_pattern(struct schema_parser *p, struct rule *r, const bson_va
   return r->regex != NULL;
 }
 
-// --- schemas within ---
+// --- subschemas ---
 
 static bool parse_schemas(struct schema_parser *p, struct rule *r, const bson_value_t *array) {
   r->schemas = arena_alloc(p->arena, ((size_t)schema_count(array) + 1) * sizeof *r->schemas);

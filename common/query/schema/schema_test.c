@@ -30,14 +30,14 @@ static bool sort_within(const struct schema *s, void *array, size_t n, size_t si
   return schema_continues(s);
 }
 
-// Each rule looks through the whole value, more or less.
+// Spends in proportion to the value's size, because a rule may read all of it.
 static bool spend(const struct schema *s, const bson_value_t *v) {
   enum { BYTES = 64 };
   size_t size = value_is_doc(v) || value_is_array(v) ? v->value.v_doc.data_len / BYTES : 0;
   return spend_work(s, 1 + s->n * (1 + size));
 }
 
-// An undecided search is recorded as the failure of the whole judgement.
+// If the search cannot be completed, that is recorded as the failure of the whole validation.
 static bool matches(const struct schema *s, struct regex *regex, const char *text, size_t len) {
   struct budget *b = budget_of(s);
   int found = regex_test(regex, text, len, b, s->use && !s->use->failure->code ? s->use->failure : NULL);
@@ -73,7 +73,7 @@ static int by_name(const void *a, const void *b) {
   return strcmp(((const struct field *)a)->name, ((const struct field *)b)->name);
 }
 
-// The same value with the fields of its documents in the order of their names.
+// Returns the value with the fields of all its documents sorted by name.
 static bson_value_t in_order_of_names(const struct schema *s, struct arena *a, const bson_value_t *v) {
   if (!value_is_doc(v) && !value_is_array(v)) return *v;
   size_t n = (size_t)schema_count(v), i = 0;
@@ -169,7 +169,8 @@ bool schema_max_length_holds(const struct rule *r, const bson_value_t *v) {
   return !value_is_string(v) || schema_length(v) <= r->number;
 }
 
-// What a client has encrypted: a subtype of its own, and behind a byte and the key's id the type that it was.
+// A value that a client has encrypted has its own binary subtype. Its original type is stored after one byte and the
+// key's id.
 bool schema_encrypt_holds(const struct rule *r, const bson_value_t *v) {
   enum { TYPE_AT = 17 };
   if (v->value_type != BSON_TYPE_BINARY || v->value.v_binary.subtype != BSON_SUBTYPE_ENCRYPTED) return false;

@@ -1,7 +1,7 @@
-// Says which clauses of a filter a document fails, in MongoDB's words. It reads the filter as it was written and asks
-// for each clause by itself whether it holds: that takes time only when a document is refused.
+// Explains which clauses of a filter a document fails, in MongoDB's words. It reads the filter as it was written, and
+// tests each clause separately. That costs time only when a document is rejected.
 //
-// Under $not and $nor the question is turned round: which clauses hold that should not.
+// Under $not and $nor, the explanation is inverted, and it lists the clauses that match although they must not.
 #include <stdlib.h>
 
 #include "common/base/string_list.h"
@@ -13,8 +13,8 @@
 #include "common/query/values.h"
 
 enum {
-  ROOM = 8 * 1024 * 1024,             // for what is told: half a document, as MongoDB's
-  LEVELS = DOC_MAX_RESULT_DEPTH - 20, // ... and how deep it may nest, in a reply that a router puts together
+  ROOM = 8 * 1024 * 1024,             // the maximum size of an explanation: half a document, as in MongoDB
+  LEVELS = DOC_MAX_RESULT_DEPTH - 20, // its maximum depth, which leaves room for a router's reply around it
   MAX_VALUES = 1000,
   NO_ANNOTATION = 4994600,
 };
@@ -29,9 +29,9 @@ struct explanation {
 
 struct clause {
   const char *name; // of a field, or "$and", "$expr"...
-  const char *op;   // under a field: "$gt"; NULL: the value itself
+  const char *op;   // the field's operator, such as "$gt"; NULL for an implicit equality
   const bson_value_t *arg;
-  const bson_value_t *all; // the operators beside it, for $regex and $options
+  const bson_value_t *all; // all operators of the field, for $regex and $options
 };
 
 struct clauses {
@@ -51,7 +51,7 @@ static const bson_value_t *keep(struct arena *a, const bson_value_t *v) {
   return arena_memdup(a, v, sizeof *v);
 }
 
-// {a: {$gt: 1, $lt: 5}, b: 1} has three.
+// Splits a filter into its clauses. For example, {a: {$gt: 1, $lt: 5}, b: 1} has three.
 static void read_clauses(struct explanation *e, const bson_value_t *filter, struct clauses *out) {
   for (bson_iter_t it = value_elements(filter); bson_iter_next(&it);) {
     const bson_value_t *v = keep(e->arena, bson_iter_value(&it));
@@ -96,9 +96,9 @@ static bool holds(const struct explanation *e, const bson_t *filter) {
 struct considered {
   bson_value_t values[MAX_VALUES];
   size_t n;
-  bool found;  // the path leads somewhere
-  bool inside; // arrays at its end are looked into
-  bool array;  // ... and one was
+  bool found;  // the path reaches a value
+  bool inside; // an array at the end of the path contributes its elements
+  bool array;  // the path has ended at such an array
 };
 
 static void consider(struct considered *c, const bson_value_t *v) {
@@ -124,7 +124,7 @@ static void walk(struct considered *c, const struct path_part *parts, size_t n, 
       walk(c, parts, n, child);
     }
   }
-  if (!n) c->found = c->array = true; // also an empty one
+  if (!n) c->found = c->array = true; // an empty array also counts as found
 }
 
 static const struct considered *values_of(struct explanation *e, const struct clause *c, bool inside) {
@@ -152,7 +152,7 @@ static void append_values(struct explanation *e, const struct considered *c, bso
   bson_array_end(out, &list);
 }
 
-// Under `one` a single name, under `several` the list of them, in order.
+// Appends a single type's name as the field `one`, or the sorted list of several names as the field `several`.
 static void append_types(const char *one, const char *several, uint32_t types, bson_t *out) {
   const char *names[32];
   size_t n = 0;
@@ -181,9 +181,10 @@ static uint32_t types_of(const struct considered *c) {
 enum expected { ANY_TYPE, OF_STRINGS, OF_NUMBERS, OF_ARRAYS, OF_BITS };
 
 struct wording {
-  const char *op, *fails, *holds; // what is said when it fails, and when it holds and should not
+  // `fails` is the reason if the operator does not match, and `holds` the reason if it matches although it must not.
+  const char *op, *fails, *holds;
   enum expected expected;
-  bool whole; // it speaks of an array, not of its elements
+  bool whole; // the operator applies to an array as a whole, and not to its elements
 };
 
 static const struct wording WORDINGS[] = {
@@ -243,7 +244,7 @@ static void explain_field(struct explanation *e, const struct clause *c, const c
   }
 }
 
-// {a: {$not: {$gt: 5}}} as what is said of {a: {$gt: 5}}, the other way round.
+// Explains {a: {$not: {$gt: 5}}} as the inverted explanation of {a: {$gt: 5}}.
 static void explain_not(struct explanation *e, const struct clause *c, bool turned, bson_t *out) {
   bson_t *inner = arena_bson(e->arena), details;
   doc_append_value(inner, c->name, c->arg);
@@ -344,7 +345,7 @@ static void explain_object(struct explanation *e, const bson_value_t *filter, bo
   bson_array_end(out, &list);
 }
 
-// --- the whole ---
+// --- the whole filter ---
 
 static void append_note(int32_t code, const char *text, bson_t *out) {
   char name[24];
@@ -376,7 +377,7 @@ void validator_explain(struct arena *a, const bson_t *filter, const struct match
     BSON_APPEND_DOCUMENT(out, "details", details);
 }
 
-// --- what a validator may be ---
+// --- parsing a validator ---
 
 struct match *validator_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
   struct error why = {0};

@@ -266,7 +266,7 @@ static bool put_in_original_order(struct writer *w, JSValue object, const bson_v
   return ok && put_properties(w, rest, false);
 }
 
-// Equal, but for ints that have become doubles.
+// Returns true if the values are equal, except for ints that have become doubles.
 static bool is_unchanged(const bson_value_t *was, const bson_value_t *is) {
   bson_iter_t a, b;
   if (was->value_type != is->value_type && (was->value_type != BSON_TYPE_INT32 || is->value_type != BSON_TYPE_DOUBLE))

@@ -1,4 +1,4 @@
-// The process of scripts: its limits, its heap, and the functions that JavaScript cannot provide itself.
+// The process that runs scripts: its limits, its heap, and the functions that JavaScript cannot provide itself.
 #include "common/query/script/engine.h"
 
 #include <malloc.h>
@@ -21,7 +21,8 @@
 // The stack must hold 10,000 calls. A call takes up to 2 KB, depending on the compiler.
 enum { HEAP_MB = 256, STACK_MB = 32 };
 
-// One program, which finds the natives in the global `internal` and whose value is the hooks (convert.h).
+// The library is a single JavaScript program. It finds the native functions in the global `internal`, and it evaluates
+// to the object of hooks (convert.h).
 __asm__(".pushsection .rodata\nengine_library:\n"
         ".incbin \"common/query/script/library/standard.js\"\n"
         ".incbin \"common/query/script/library/helpers.js\"\n"
@@ -260,7 +261,8 @@ static bool confine(void) {
   socklen_t len = sizeof daemon;
   (void)prctl(PR_SET_NAME, ENGINE_NAME);
   (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-  // The daemon may have ended before that, and left an endless loop in the socket.
+  // Exit if the daemon died before PR_SET_PDEATHSIG took effect, because it may have left a script with an endless loop
+  // in the socket.
   if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &daemon, &len) != 0 || daemon.pid != getppid()) _exit(1);
   (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
   // MD5 needs no configuration file. The generator of ObjectIds reads the host's name when it is created.

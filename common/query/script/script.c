@@ -1,4 +1,4 @@
-// Calls of scripts as the documents that the engine reads and answers (engine.h).
+// Encodes calls of scripts as the documents that the engine reads, and decodes its replies (engine.h).
 #include "common/query/script/script.h"
 
 #include <stdlib.h>

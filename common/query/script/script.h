@@ -1,18 +1,19 @@
-// JavaScript as the query language sees it: a function's text, called with values.
+// JavaScript in the query language, where a script is the text of a function that is called with values.
 //
-// No script runs in a daemon. A call goes to the owner of the evaluation's budget, who has a process run it
-// (common/net/scripts/workers.h; engine.h is that process). So a call may yield or pause where spending may.
+// No script runs inside a daemon. A call goes to the owner of the evaluation's budget, which passes it to a worker
+// process (common/net/scripts/workers.h and engine.h). A call may therefore yield or pause wherever spending from the
+// budget may.
 #ifndef SHARDLET_QUERY_SCRIPT_H
 #define SHARDLET_QUERY_SCRIPT_H
 
 #include "common/base/budget.h"
 
-// Set in the environment, by --noscripting: parsers know no daemon whose options they could ask for.
+// --noscripting sets this environment variable, because the parsers have no access to the daemon's options.
 #define SCRIPT_SWITCH "SHARDLET_NOSCRIPTING"
 
 struct script {
-  bson_value_t code;   // a string: a function, or the statements of one
-  const bson_t *scope; // global variables, NULL = none; of an operation's scripts the first one's count
+  bson_value_t code;   // a string with a function, or with the body of one
+  const bson_t *scope; // the global variables, or NULL; only those of an operation's first script apply
 };
 
 enum script_use {
@@ -25,11 +26,12 @@ enum script_use {
 
 bool script_enabled(void);
 
-// Of a string, code, or code with a scope; copied. false: it is none of them.
+// Copies a script from a string, code, or code with a scope. Returns false for any other type.
 bool script_of(struct arena *a, const bson_value_t *v, struct script *out);
 
-// subject and args (an array) are NULL where the use has none. *out lives in `a`; undefined is null. err:
-// JSInterpreterFailure for what the script throws, CommandNotSupported where the budget has no owner.
+// Runs a script. `subject` and `args`, which is an array, are NULL if the use does not need them. *out is allocated
+// from `a`, and undefined becomes null. Fails with JSInterpreterFailure if the script throws, and with
+// CommandNotSupported if the budget has no owner.
 bool script_run(const struct script *s, enum script_use use, const bson_value_t *subject, const bson_value_t *args,
                 struct budget *b, struct arena *a, bson_value_t *out, struct error *err);
 

@@ -1,5 +1,5 @@
-// See column.h. Pages that are full stay in memory while the set has room, the later ones are written out; of these
-// each column keeps those that it read last.
+// See column.h. Full pages stay in memory while the set has room, and later pages are written to disk. Each column
+// caches the pages that it has last read from disk.
 #include "common/query/spill/column.h"
 
 #include "common/bson/elements.h"
@@ -9,16 +9,16 @@
 
 enum { CACHED_PAGES = 4 };
 
-// Its content is a record. The value is a document of nameless fields; the key has a uint32_t for each row: where its
-// field begins, 0 for a missing value.
+// A page's content is a record. Its value is a document of unnamed fields. Its key has a uint32_t for each row, which
+// is the offset of the row's field, or 0 for a missing value.
 struct page {
-  size_t first;               // row
-  struct tape_record content; // all zero while it is on disk only
-  uint64_t at, end;           // on the tape; end 0: it stays in memory
+  size_t first;               // the page's first row
+  struct tape_record content; // all zero while the page is only on disk
+  uint64_t at, end;           // the page's offsets on the tape; `end` is 0 if it stays in memory
 };
 
 struct cached_page {
-  struct tape_reader reader; // whose buffer holds the content; all zero: none yet
+  struct tape_reader reader; // its buffer holds the content; all zero until a page is read
   size_t page;
   uint64_t used;
 };
@@ -27,15 +27,15 @@ struct columns {
   struct arena *arena;
   struct spill *spill;
   struct tape tape;
-  size_t bytes; // of full pages in memory
+  size_t bytes; // the size of the full pages in memory
   bool failed;
   struct error err;
 };
 
 struct column {
-  struct buf values; // of the page that is being filled, without the closing zero
+  struct buf values; // the values of the page that is being filled, without the closing zero
   struct buf places;
-  size_t first, n; // its first row; all rows
+  size_t first, n; // the first row of that page, and the number of all rows
   struct columns *all;
   struct page *pages;
   size_t n_pages, cap;
@@ -177,7 +177,7 @@ static void close_page(struct column *c) {
   buf_clear(&c->places);
 }
 
-// Less than a block, so that a page is mostly read in one go.
+// A page is smaller than a block, so that it can usually be read with one transfer.
 static size_t page_bytes(const struct column *c) {
   return spill_block_bytes(c->all->spill) / 2;
 }

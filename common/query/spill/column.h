@@ -1,16 +1,16 @@
-// Arrays of values that grow at their end and may be larger than memory: what does not fit lies on disk, in pages.
-// Reading is quick near the few places that were read last. Reading and adding may yield (spill.h).
+// Append-only arrays of values that may be larger than memory. The pages that do not fit are stored on disk. Reads are
+// fast near the few positions that were read last. Reading and adding may yield (spill.h).
 //
-// A failure (of the disk, or the end of the operation) sticks to all columns of a set: from then on every value is
-// missing and every document empty, nothing can be added, and columns_ok() tells why. So computations need not ask at
-// each step; but they do before anybody sees their results.
+// A disk error or the end of the operation makes all columns of a set fail permanently. Every value is then missing,
+// every document is empty, nothing can be added, and columns_ok() reports the error. A computation therefore need not
+// check each step, but it must check before it returns its results.
 #ifndef SHARDLET_QUERY_COLUMN_H
 #define SHARDLET_QUERY_COLUMN_H
 
 #include "common/base/arena.h"
 #include "common/query/spill/spill.h"
 
-struct columns; // those that share a limit of memory and a file
+struct columns; // a set of columns that share a memory limit and a file
 struct column;
 
 struct columns *columns_new(struct arena *a, struct spill *s); // they belong to the arena
@@ -18,9 +18,10 @@ bool columns_ok(const struct columns *all, struct error *err);
 
 struct column *column_new(struct columns *all);
 size_t column_length(const struct column *c);
-bool column_add(struct column *c, bson_value_t v); // copies v, which may be missing and does not point into c
-bool column_repeat(struct column *c);              // the last value once more, for next to no room
-// What they give is valid while two more are read of this column, and until something is added to it.
+// Appends a copy of `v`, which may be missing. It must not point into the column.
+bool column_add(struct column *c, bson_value_t v);
+bool column_repeat(struct column *c); // Appends the last value again, using almost no space.
+// A result stays valid during the next two reads of this column, unless a value is added to the column.
 bson_value_t column_at(struct column *c, size_t i);
 const bson_t *column_doc(struct column *c, size_t i, bson_t *view);
 

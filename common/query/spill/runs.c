@@ -1,5 +1,5 @@
-// See runs.h. A merge holds a block and a record of each run; runs that are too many for that are first merged into
-// fewer, longer ones.
+// See runs.h. A merge holds one block and one record of each run in memory. If there are too many runs for that, they
+// are first merged into fewer, longer runs.
 #include "common/query/spill/runs.h"
 
 #include "common/query/merge.h"
@@ -12,14 +12,14 @@ struct head {
 struct runs {
   struct arena *arena;
   struct tape tape;
-  uint64_t *ends; // of each run on the tape
+  uint64_t *ends; // the offset on the tape at which each run ends
   size_t n, cap;
-  size_t largest; // record
-  // Merging.
-  size_t width; // how many runs at once
+  size_t largest; // the size of the largest record
+  // The state of the merge.
+  size_t width; // the number of runs that are merged at once
   struct head *heads;
   struct merge *merge;
-  struct head *given; // whose record was given last
+  struct head *given; // the run whose record was returned last
 };
 
 static void free_runs(void *arg) {
@@ -55,7 +55,7 @@ static bool advance(struct runs *r, struct head *h, struct error *err) {
   return true;
 }
 
-// Of as many runs as it takes, from `first` on.
+// Begins to merge up to r->width runs, starting with the run `first`.
 static bool begin_merge(struct runs *r, size_t first, struct error *err) {
   for (size_t i = first; i < r->n && i < first + r->width; i++) {
     struct head *h = &r->heads[i - first];
@@ -88,7 +88,7 @@ static bool make_fewer(struct runs *r, struct error *err) {
   bool ok = true;
   for (size_t first = 0; ok && first < r->n; first += r->width) {
     ok = merge_onto(r, first, &longer, err);
-    r->ends[n++] = tape_end(&longer); // which lies before those that are still needed
+    r->ends[n++] = tape_end(&longer); // this overwrites only an entry that is no longer needed
   }
   tape_clear(&r->tape);
   r->tape = longer;

@@ -1,4 +1,5 @@
-// See tape.h. Only the process that wrote a tape can read it, so its form is the machine's and is not checked.
+// See tape.h. Only the process that wrote a tape can read it, so the tape uses the machine's byte order and is not
+// validated.
 #include "common/query/spill/tape.h"
 
 #include <string.h>
@@ -42,7 +43,7 @@ bool tape_add(struct tape *t, struct tape_record r, struct error *err) {
   return t->tail.len < spill_block_bytes(t->spill) ? budget_spend(t->spill->budget, 2, err) : write_tail(t, err);
 }
 
-// The next `len` bytes; NULL: err is set.
+// Returns the next `len` bytes, or NULL after setting err.
 static const uint8_t *look_at(struct tape_reader *r, size_t len, struct error *err) {
   if (r->at < r->buffer_at || r->at + len > r->buffer_at + r->buffer.len) {
     size_t wanted = len + spill_block_bytes(r->tape->spill);

@@ -12,8 +12,9 @@ struct language {
   const char *exceptions; // those of stop_words that MongoDB indexes nevertheless; may be NULL
 };
 
-// The SNOWBALL_STOP_ lists are those of the Snowball project (snowballstem.org), which the build fetches. The other words
-// are those that MongoDB ignored when it was asked for Snowball's vocabularies and for the lists of stopwords-iso.
+// The SNOWBALL_STOP_ lists are those of the Snowball project (snowballstem.org), which the build fetches. The other
+// words are those that MongoDB ignored when it was tested with Snowball's vocabularies and with the lists of
+// stopwords-iso.
 static const struct language LANGUAGES[] = {
     {"none", "none"},
     {"danish", "da", SNOWBALL_STOP_DA},

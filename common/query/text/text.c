@@ -1,5 +1,5 @@
-// See text.h. How a word's weight in a document comes about: each time it stands there counts half of the time before,
-// more where it makes up much of its field, and a tenth more where it is the whole field.
+// See text.h. In the score of a word, each occurrence counts half as much as the previous one. The score is higher if
+// the word makes up much of its field, and a tenth higher if it is the whole field.
 #include "common/query/text/text.h"
 
 #include <stdlib.h>
@@ -21,7 +21,7 @@ struct weight {
 struct text_fields {
   struct weight *weights; // sorted by path
   size_t n_weights;
-  double others; // of fields that are not named: from "$**"; 0 = they do not count
+  double others; // the weight of all other fields, from "$**"; 0 if they are not indexed
   const struct language *language;
   const char *language_field;
 };
@@ -65,7 +65,7 @@ struct text { // one string of a document
 
 struct walk {
   const struct text_fields *fields;
-  struct buf path; // of the current value
+  struct buf path; // the path of the current value
   void (*fn)(void *ctx, const struct text *t);
   void *ctx;
   struct error *err;
@@ -131,7 +131,7 @@ static bool walk_value(struct walk *w, const bson_value_t *v, const struct langu
   return true;
 }
 
-// Recurses as deep as documents nest.
+// The recursion is bounded by the document's nesting depth.
 static bool walk_document(struct walk *w, const bson_value_t *doc, const struct language *language) {
   size_t parent_len = w->path.len;
   const bson_t *view = VALUE_DOC(doc);
@@ -159,9 +159,9 @@ static bool each_text(const struct text_fields *f, const bson_t *doc, void (*fn)
 // --- scores ---
 
 struct counted {
-  struct text_word word; // its score is that of all texts
+  struct text_word word; // its score is the sum over all of the document's strings
   double count, frequency, factor;
-  struct counted *next; // in this text
+  struct counted *next; // the next word of the current string
 };
 
 enum { FEW_WORDS = 32 }; // A linear search of this many words is faster than building a map.
@@ -178,7 +178,7 @@ struct scoring {
   struct counted *first; // the first FEW_WORDS words
   struct map *all;       // all words; NULL until there are more
   size_t n;
-  struct counted *here; // words of the present text
+  struct counted *here; // the words of the current string
   double tokens;
   const struct word_list *only; // the words to score; NULL = all
 };
@@ -272,7 +272,7 @@ bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc,
 enum { MAX_SEARCH_BYTES = 1024 * 1024 };
 
 struct phrase {
-  struct key folded[2]; // for other texts, and for Turkish ones
+  struct key folded[2]; // the phrase folded for other languages, and for Turkish
   bool negated;
 };
 
@@ -280,10 +280,10 @@ struct text_query {
   struct arena *arena;
   const char *search;
   size_t len;
-  const struct language *language; // NULL: the index's
+  const struct language *language; // NULL = the index's default language
   int form;
   const struct text_fields *fields;
-  struct word_list plain, wanted, refused; // plain: as the index has them
+  struct word_list plain, wanted, refused; // `plain` has the wanted words in the form that the index stores
   struct phrase *phrases;
   size_t n_phrases, cap_phrases;
 };
@@ -411,7 +411,7 @@ struct search {
   const struct text_query *query;
   struct budget *budget;
   bool indexed, found, refused;
-  bool *phrases; // found ones
+  bool *phrases; // for each phrase, whether it was found
 };
 
 static bool listed(const struct word_list *l, const char *word, size_t len) {

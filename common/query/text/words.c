@@ -79,7 +79,8 @@ static UChar32 without_case(UChar32 c, int form) {
   return folded != c && is_in_unicode_8(c) ? folded : c;
 }
 
-// Decomposes the character, and composes the parts that are not diacritics again. It stays if they give no single one.
+// Decomposes the character, and recomposes the parts that are not diacritics. Returns it unchanged unless they form a
+// single character.
 static UChar32 without_diacritics(UChar32 c) {
   UErrorCode status = U_ZERO_ERROR;
   const UNormalizer2 *nfd = unorm2_getNFDInstance(&status), *nfc = unorm2_getNFCInstance(&status);
@@ -164,7 +165,7 @@ struct cached_stem {
   uint32_t hash;
   uint8_t language, form;
   uint8_t word_len, stem_len; // word_len 0: the entry is free
-  bool counts;                // it is no stop word
+  bool counts;                // it is not a stop word
   char word[CACHED_BYTES], stem[CACHED_BYTES];
 };
 
@@ -203,8 +204,8 @@ struct reader {
   struct stem_cache *cache; // may be NULL
 };
 
-// Leaves the word as it is to be given in r->given. Returns false for a stop word. Both the stop words and the stemmers
-// need the diacritics, so these are removed last.
+// Stores the word's final form in r->given. Returns false for a stop word. Both the stop words and the stemmers need
+// the diacritics, so these are removed last.
 static bool make_stem(struct reader *r, const char *word, size_t len) {
   buf_clear(&r->lower);
   buf_clear(&r->given);
@@ -223,7 +224,7 @@ static bool make_stem(struct reader *r, const char *word, size_t len) {
     if (!stem) memory_exhausted(0);
     n = (size_t)sb_stemmer_length(r->stemmer);
   }
-  text_fold(stem, n, r->form | WORDS_CASE, &r->given); // the case is as it should be
+  text_fold(stem, n, r->form | WORDS_CASE, &r->given); // the case has already been handled above
   return true;
 }
 
@@ -265,7 +266,7 @@ void words_each(const struct language *l, const char *text, size_t len, int form
   bool shared = !own && !atomic_flag_test_and_set_explicit(&shared_cache_in_use, memory_order_acquire);
   r.cache = own ? thread_cache() : shared ? &shared_cache : len >= LONG_TEXT ? object_new(sizeof *r.cache) : NULL;
   budget_owe(len / 2);
-  len = strnlen(text, len); // as on MongoDB
+  len = strnlen(text, len); // a null byte ends the text, as on MongoDB
   for (size_t begun = 0, at = 0; at < len;) {
     size_t end = at;
     if (!is_delimiter(l, take_character(text, len, &at))) {

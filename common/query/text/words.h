@@ -11,7 +11,7 @@
 struct language;
 const struct language *language_named(const char *name); // "english", "en"; NULL = not known
 
-enum word_form { // what of a word's writing is kept
+enum word_form { // flags for the aspects of a word's spelling that are preserved
   WORDS_PLAIN = 0,
   WORDS_CASE = 1,
   WORDS_DIACRITICS = 2,
@@ -26,11 +26,13 @@ int language_form(const struct language *l); // WORDS_DOTLESS_I for Turkish, and
 void words_each(const struct language *l, const char *text, size_t len, int form, struct budget *b,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx);
 
-// Names the rules, so that stored indexes are rebuilt when they change. The build pins the stemmers and the stop words, and
-// Unicode never changes what is taken from ICU, so every build has the same rules.
+// Returns the version of the rules, so that stored indexes are rebuilt when they change. The build pins the stemmers
+// and the stop words, and Unicode never changes the properties that are taken from ICU, so every build has the same
+// rules.
 const char *words_version(void);
 
-// A text in the form in which texts are compared: whatever `form` does not keep is gone.
+// Appends the text in the form in which texts are compared. It folds case and removes diacritics unless `form`
+// preserves them.
 void text_fold(const char *text, size_t len, int form, struct buf *out);
 
 #endif

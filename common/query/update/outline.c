@@ -6,7 +6,7 @@
 #include "common/query/update/outline_builder.h"
 #include "common/query/values.h"
 
-enum { EMPTY_BYTES = 5, OVERHEAD_BYTES = 15 }; // of a document; of what the log has around a difference
+enum { EMPTY_BYTES = 5, OVERHEAD_BYTES = 15 }; // an empty document; the oplog's overhead for a diff
 
 void outline_begin(struct outline_level *l, struct arena *a, bool array) {
   *l = (struct outline_level){.arena = a, .array = array, .bytes = EMPTY_BYTES};
@@ -17,7 +17,7 @@ void outline_begin(struct outline_level *l, struct arena *a, bool array) {
 }
 
 void outline_add(struct outline_level *l, enum outline_part part, const char *name, size_t value_bytes) {
-  size_t name_bytes = strlen(name) + 2; // with its type and its end
+  size_t name_bytes = strlen(name) + 2; // includes the type byte and the terminating zero
   if (l->array) {
     BSON_APPEND_NULL(l->below, arena_printf(l->arena, "u%s", name));
     l->bytes += 1 + name_bytes + value_bytes;
@@ -85,7 +85,8 @@ bool field_find(struct field_finder *f, const char *name, bson_iter_t *out) {
     *out = f->begin;
     return bson_iter_find(out, name);
   }
-  uint32_t off = (uint32_t)(uintptr_t)map_gets(f->places, name); // none begins at 0
+  // no field begins at offset 0, so 0 means that it is missing.
+  uint32_t off = (uint32_t)(uintptr_t)map_gets(f->places, name);
   return off && bson_iter_init_from_data_at_offset(out, f->begin.raw, f->begin.len, off, (uint32_t)strlen(name));
 }
 
@@ -95,10 +96,10 @@ void field_finder_free(struct field_finder *f) {
 
 // --- two versions ---
 
-// false: the difference is not shorter than the new version.
+// Returns false if the diff is not shorter than the new version.
 static bool compare(struct outline_level *l, const bson_iter_t *before, const bson_iter_t *after, size_t after_bytes);
 
-// Two values under one name that are not the same: what changed below, where that is shorter than the value.
+// Records a field whose value has changed. It uses a nested diff if that is shorter than the new value.
 static void add_changed(struct outline_level *l, const char *name, const bson_iter_t *before,
                         const bson_iter_t *after) {
   struct outline_level below;
@@ -135,8 +136,8 @@ static void compare_elements(struct outline_level *l, bson_iter_t before, bson_i
   }
 }
 
-// Both are read side by side. A field that is not where it was counts as removed, and where it comes again as new. The
-// last one that was removed is named first.
+// Walks both versions in parallel. A field that has moved counts as removed, and as inserted at its new position. The
+// removed fields are listed in reverse order.
 static void compare_fields(struct outline_level *l, bson_iter_t before, bson_iter_t after) {
   struct field_finder fields = {.begin = after};
   bson_iter_t rest = after, found;

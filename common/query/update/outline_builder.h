@@ -10,23 +10,25 @@ enum outline_part { OUTLINE_REMOVED, OUTLINE_UPDATED, OUTLINE_INSERTED };
 struct outline_level {
   struct arena *arena;
   bool array;
-  bson_t *parts[3]; // of a document; NULL while there is nothing in it
-  bson_t *below;    // s<field>; everything of an array
-  size_t bytes;     // of the level as BSON, with the values
+  bson_t *parts[3]; // a document's d, u and i sections; each is NULL while it is empty
+  bson_t *below;    // a document's s<field> entries, or all entries of an array
+  size_t bytes;     // the size of this level as BSON, including the values
 };
 
 void outline_begin(struct outline_level *l, struct arena *a, bool array);
-// name: of the field, or the index as text. An array's elements are updated, whether they were there or not.
+// Records a change. `name` is the field's name, or an array index as text. An array element is always recorded as
+// updated, even if it is new.
 void outline_add(struct outline_level *l, enum outline_part part, const char *name, size_t value_bytes);
 void outline_add_below(struct outline_level *l, const char *name, const struct outline_level *below);
-void outline_set_length(struct outline_level *l, int32_t n); // of an array that got shorter; before anything else
+// Records the new length of an array that has become shorter. Call it before adding anything else.
+void outline_set_length(struct outline_level *l, int32_t n);
 bool outline_is_empty(const struct outline_level *l);
 const bson_t *outline_end(const struct outline_level *l);
 
-// Finds fields of one document, or elements of an array, by their names. After some questions it knows where all are:
-// an update may name 100,000 of them.
+// Finds the fields of one document, or the elements of an array, by name. After a few searches it indexes all of them,
+// because an update may name 100,000.
 struct field_finder {
-  bson_iter_t begin; // in front of the first one
+  bson_iter_t begin; // positioned before the first element
   struct map *places;
   unsigned asked;
   struct budget *budget; // may be NULL; if it ends the search, the results are meaningless

@@ -1,4 +1,4 @@
-// Outlines with the values that they leave out. See outline.h.
+// Combines outlines with the values that they omit. See outline.h.
 #include <stdlib.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "common/query/update/outline_builder.h"
 
-// --- as MongoDB's log has it ---
+// --- the format of MongoDB's oplog ---
 
 static void fill_fields(const bson_iter_t *names, struct field_finder *after, bson_t *out) {
   bson_iter_t it, value;
@@ -21,7 +21,7 @@ static void fill_fields(const bson_iter_t *names, struct field_finder *after, bs
   bson_append_document_end(out, part);
 }
 
-// The document or array below that name.
+// Finds the document or array with this name.
 static bool find_below(struct field_finder *f, const char *name, bson_t *out) {
   bson_iter_t it;
   if (!field_find(f, name, &it) || !(BSON_ITER_HOLDS_DOCUMENT(&it) || BSON_ITER_HOLDS_ARRAY(&it))) return false;
@@ -49,7 +49,7 @@ void outline_diff(struct arena *a, const bson_t *outline, const bson_t *after, b
     else if (BSON_ITER_HOLDS_DOCUMENT(&it))
       fill_fields(&it, &fields, out);
     else if (!BSON_ITER_HOLDS_NULL(&it))
-      doc_append_iter(out, NULL, &it); // a, l
+      doc_append_iter(out, NULL, &it); // copies the fields `a` and `l` of an array's diff
     else if (field_find(&fields, name + 1, &value))
       doc_append_iter(out, name, &value);
   }
@@ -86,14 +86,14 @@ void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out) {
   field_finder_free(&fields);
 }
 
-// --- as change events have it ---
+// --- the format of change events ---
 
 struct path {
-  const struct path *outer; // NULL: the document
+  const struct path *outer; // NULL at the top level
   const char *text;         // dotted
   const char *name;
   bool of_array;  // name is an index
-  bool ambiguous; // the text alone does not tell the names
+  bool ambiguous; // the components cannot be recovered from the dotted text alone
 };
 
 struct description {

@@ -1,4 +1,4 @@
-// Updates applied: to documents, and to make the document of an upsert.
+// Applies updates to documents, and builds the document of an upsert.
 #include <string.h>
 
 #include "common/base/memory.h"
@@ -11,7 +11,7 @@ bool update_is_replacement(const struct update *u) {
   return u->kind == UPDATE_REPLACEMENT;
 }
 
-// --- what the new document must be ---
+// --- checks of the new document ---
 
 static bool check_id(const struct update *u, const struct update_run *r, const bson_t *after) {
   bson_value_t old, new;
@@ -22,7 +22,7 @@ static bool check_id(const struct update *u, const struct update_run *r, const b
                      "or array descendant.");
   }
   if (!had) return true;
-  // Not only equal, but the same bytes: 1 and 1.0 are different values to store.
+  // Compare the bytes, because equal values such as 1 and 1.0 are stored differently.
   bson_t *x = arena_bson(r->arena), *y = arena_bson(r->arena);
   doc_append_value(x, "", &old);
   if (has) doc_append_value(y, "", &new);
@@ -50,7 +50,7 @@ static bool check_result(const struct update *u, const struct update_run *r, con
   return check_id(u, r, out);
 }
 
-// --- the three kinds ---
+// --- operators, replacements and pipelines ---
 
 static bool id_is_first(const bson_t *doc) {
   return strcmp(doc_first_key(doc), "_id") == 0;
@@ -66,7 +66,7 @@ static const bson_t *led_by(struct arena *a, const bson_value_t *id, const bson_
   return out;
 }
 
-// A new version made as a whole: its _id, or the old one where it has none, comes first.
+// Completes a document that replaces the old version, by putting its _id first. If it has no _id, it gets the old one.
 static const bson_t *whole(const struct update_run *r, const bson_t *doc) {
   bson_value_t id;
   if (id_is_first(doc) || (!doc_value(doc, "_id", &id) && !doc_value(r->doc, "_id", &id))) return doc;
@@ -93,7 +93,8 @@ static bool run(const struct update *u, struct update_run *r, const bson_t **out
     *out = doc;
     if (!update_apply_tree(u->root, r, doc)) return false;
   }
-  // Array filters and conditions that the budget ended are simply false: it says so once more.
+  // An array filter or a condition that the budget has interrupted just returns false, so check the budget again to
+  // report the error.
   return budget_spend(u->budget, 1, r->err) && check_result(u, r, *out);
 }
 
@@ -134,7 +135,7 @@ static bool take_equality(void *ctx, const char *path, const bson_value_t *v) {
   return false;
 }
 
-// The fields that the filter fixes; of a replacement's filter only the _id.
+// Builds a document from the filter's equalities. For a replacement, it takes only the _id.
 static bool document_of_filter(const struct update *u, struct arena *a, const struct match *m, const bson_t **out,
                                struct error *err) {
   bson_t *doc = arena_bson(a), *empty = arena_bson(a);

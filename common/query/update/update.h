@@ -6,27 +6,30 @@
 
 struct update;
 
-// u: a document of operators, a replacement, or (is_array) a pipeline of $set/$unset/$project/$replaceWith stages.
-// array_filters: an array or NULL. err: FailedToParse "Unknown modifier: $foo...", ConflictingUpdateOperators (40)...
+// Parses an update. `u` is a document of operators, a replacement, or with `is_array` a pipeline of $set, $unset,
+// $project and $replaceWith stages. `array_filters` is an array or NULL. Errors include FailedToParse ("Unknown
+// modifier: $foo...") and ConflictingUpdateOperators (40).
 struct update *update_parse(struct arena *a, const bson_t *u, bool is_array, const bson_t *array_filters,
                             const struct match_options *o, struct error *err);
-// The options for a statement's `u`: with its constants `c`, which hide variables of `let`. NULL: it has some, and no
-// pipeline.
+// Returns the options for parsing a statement's `u`. They include its constants `c`, which hide variables of `let`.
+// Fails with NULL if the statement has constants but its update is not a pipeline.
 const struct match_options *update_options(struct arena *a, const bson_t *statement, bool is_array,
                                            const struct match_options *o, struct error *err);
 bool update_is_replacement(const struct update *u);
 
-// Makes the new version of `doc`. position: of match_doc_position(), -1 none. now_ms: for $currentDate and $$NOW.
-// insert: this is an upsert's insert ($setOnInsert applies). *modified false: nothing would change, *out is doc's copy.
-// `_id` may not change (ImmutableField 66), the result may not pass 16 MiB (Location17419).
+// Computes the new version of `doc`. `position` comes from match_doc_position(), or it is -1. `now_ms` is the time for
+// $currentDate and $$NOW. `insert` is set for the insert of an upsert, so that $setOnInsert applies. If nothing
+// changes, *modified is false and *out is a copy of `doc`. Fails if the `_id` changes (ImmutableField, 66) or if the
+// result exceeds 16 MiB (Location17419).
 bool update_apply(const struct update *u, struct arena *a, const bson_t *doc, int position, int64_t now_ms, bool insert,
                   const bson_t **out, bool *modified, struct error *err);
 
 // Fails with QueryFeatureNotAllowed (224) if the filter contains $expr, which an upsert must not use.
 bool update_check_upsert_filter(const struct match *m, struct error *err);
 
-// The document an upsert starts from: the filter's equalities, then update_apply with insert; `_id` made if absent, and
-// first. err also: NotSingleValueField (54) when the filter fixes a path twice.
+// Builds the document that an upsert inserts. It starts from the filter's equalities, and calls update_apply() with
+// `insert`. The `_id` becomes the first field, and it is generated if it is absent. Also fails with NotSingleValueField
+// (54) if the filter has two equalities for one path.
 bool update_upsert_document(const struct update *u, struct arena *a, const struct match *m, int64_t now_ms,
                             const bson_t **out, struct error *err);
 

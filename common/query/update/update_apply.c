@@ -7,7 +7,8 @@
 
 enum { MAX_PADDING = 1500000 }; // nulls that setting a far array element may create
 
-// The new value of what a node speaks of; missing: not there, before or behind.
+// Computes the new value of a node's field. `old` and *out are missing if the field is absent before or after the
+// update.
 static bool apply_node(const struct update_node *n, struct update_run *r, const bson_value_t *old, bson_value_t *out);
 
 // Checks a document or an array while it is built. One operator can copy its operand into every element of an array.
@@ -18,7 +19,7 @@ static bool may_grow(const struct update_run *r, const bson_t *out) {
   return memory_check(r->err) && budget_check(r->budget, r->err);
 }
 
-// The name of the field that a step leads to in a document; `$` there is the matched element's index.
+// Returns the name of the document's field that a step selects. For `$`, that is the index of the matched element.
 static const char *field_name(const struct update_node *n, const struct update_run *r) {
   return n->step == STEP_POSITIONAL ? arena_printf(r->arena, "%d", r->position) : n->name;
 }
@@ -35,7 +36,7 @@ static bool not_viable(const struct update_node *child, const struct update_node
 
 // --- documents ---
 
-// The child that speaks of a document's field.
+// Returns the child that applies to a document's field.
 static const struct update_node *child_named(const struct update_node *n, const struct update_run *r, const char *name,
                                              size_t len) {
   const struct update_node *child = update_tree_child(n, name, len);
@@ -44,7 +45,7 @@ static const struct update_node *child_named(const struct update_node *n, const 
   return child && child->step == STEP_POSITIONAL && strcmp(field_name(child, r), name) == 0 ? child : NULL;
 }
 
-// A document that is there gets no new field that begins with '$' at its top, as with a replacement.
+// Rejects a new top-level field that begins with '$' in an existing document, as a replacement does.
 static bool may_begin(const struct update_node *child, const struct update_run *r) {
   if (child->name[0] != '$' || r->insert || !update_tree_creates(child, r)) return true;
   return error_set(
@@ -54,10 +55,11 @@ static bool may_begin(const struct update_node *child, const struct update_run *
       child->name, child->path);
 }
 
-// Of several faults MongoDB tells that of the first child, wherever its field stands in the document.
+// If several children fail, MongoDB reports the error of the first child, regardless of the order of the document's
+// fields.
 struct first_fault {
-  size_t place;              // of that child; later ones need not be applied
-  const struct error *error; // NULL: there is none so far, or nobody asks for it
+  size_t place;              // the position of the first failed child; later children need not be applied
+  const struct error *error; // NULL if no child has failed, or if the caller wants no error
 };
 
 static void note_fault(struct first_fault *f, const struct update_node *child, struct update_run *r) {
@@ -81,7 +83,7 @@ static bool apply_fields(const struct update_node *n, struct update_run *r, cons
       if (!may_grow(r, out)) return false;
       if (child->place > fault.place) continue;
       if (!apply_node(child, r, field, &v)) {
-        if (r->budget && r->budget->left <= 0) return false; // interrupted
+        if (r->budget && r->budget->left <= 0) return false; // the budget has interrupted the update
         note_fault(&fault, child, r);
       } else if (!value_is_missing(&v)) {
         doc_append_value(out, bson_iter_key(&it), &v);
@@ -102,7 +104,7 @@ static bool refuse_positional(const struct update_run *r) {
   return error_set(r->err, ERR_BadValue, "The positional operator did not find the match needed from the query.");
 }
 
-// Steps to all or some elements need an array.
+// Rejects $[] and $[id] on a value that is not an array.
 static bool refuse_array_steps(const struct update_node *n, struct update_run *r, const bson_value_t *old) {
   for (size_t i = 0; i < n->n; i++) {
     const struct update_node *child = n->children[i];
@@ -133,7 +135,7 @@ static bool apply_element(const struct update_node *n, const struct element_step
   if (count == 0) return true;
   const struct update_node *joined = update_tree_merge(r, steps->of, count);
   if (!joined || !apply_node(joined, r, v, out)) return false;
-  if (value_is_missing(out)) *out = value_null(); // an array keeps its other elements' places
+  if (value_is_missing(out)) *out = value_null(); // a removed element becomes null, so the others keep their indexes
   return true;
 }
 
@@ -144,7 +146,7 @@ static void append_element(bson_t *out, int64_t i, const bson_value_t *v) {
   doc_append_value(out, key, v);
 }
 
-// Elements behind the array's end: nulls fill the gap.
+// Appends the elements whose indexes are beyond the array's end, and fills the gaps with nulls.
 static bool append_new_elements(const struct update_node *n, struct update_run *r, int64_t size, bson_t *out) {
   bson_value_t v, missing = value_missing(), null = value_null();
   for (size_t k = 0; k < n->n; k++) { // children are in the order of their index

@@ -84,7 +84,7 @@ static bool has_each(const bson_value_t *v) {
 
 static bool parse_each(struct update_parser *p, struct update_leaf *l, const bson_value_t *v) {
   if (!value_is_array(v)) {
-    // Each of the two has its own words for it.
+    // MongoDB's $push and $addToSet have different errors here.
     bool push = strcmp(l->op->name, "$push") == 0;
     return error_set(p->err, push ? ERR_BadValue : ERR_TypeMismatch,
                      "The argument to $each in %s must be an array but it was of type%s %s", l->op->name,
@@ -182,7 +182,7 @@ static bool apply_push(const struct update_leaf *l, struct update_run *r, const 
   struct list list = list_of(r->arena, r->budget, old);
   size_t at = list.n;
   if (l->has_position) {
-    // From the end when negative; past either end is that end.
+    // A negative position counts from the end. A position beyond either end is clamped.
     int64_t from_end = l->position < 0 ? (int64_t)list.n + l->position : l->position;
     at = from_end < 0 ? 0 : (size_t)from_end > list.n ? list.n : (size_t)from_end;
   }
@@ -214,7 +214,7 @@ static bool parse_add_to_set(struct update_parser *p, struct update_leaf *l) {
 
 struct listed {
   const bson_value_t *value;
-  const struct collation *collation; // the leaf's
+  const struct collation *collation; // the collation of the update's leaf
 };
 
 static int compare_listed(const void *a, const void *b) {
@@ -222,7 +222,7 @@ static int compare_listed(const void *a, const void *b) {
   return value_compare_by(x->collation, x->value, y->value);
 }
 
-// Values to search for others in, by halves when they are many.
+// A sorted list of values for binary search.
 struct lookup {
   struct listed *values; // ascending
   size_t n;
@@ -248,7 +248,8 @@ static bool list_contains(const struct collation *c, struct budget *b, const str
   return false;
 }
 
-// Adds what is in neither: many are looked for in sorted lists, of which the second is that of the operand itself.
+// Appends each value of the operand that is neither in the array nor a repetition of an earlier value. For a long
+// operand, both the array and the operand are sorted first.
 static bool add_missing(const struct update_leaf *l, struct update_run *r, struct list *list) {
   enum { FEW = 16 };
   if (l->n_values <= FEW) {
@@ -260,7 +261,7 @@ static bool add_missing(const struct update_leaf *l, struct update_run *r, struc
   }
   struct lookup old, new;
   if (!lookup_make(l, r, list->values, list->n, &old) || !lookup_make(l, r, l->values, l->n_values, &new)) return false;
-  // Of equal ones the first counts: sorting is stable.
+  // The sort is stable, so the first of several equal values is kept.
   bool *repeated = arena_zalloc(r->arena, l->n_values);
   for (size_t i = 1; i < new.n; i++) {
     if (!budget_check(r->budget, r->err)) return false;

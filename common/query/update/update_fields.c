@@ -56,7 +56,8 @@ static bool overflow(const struct update_leaf *l, struct update_run *r, const bs
                    (long long)value_i64(old), update_document_id(r));
 }
 
-// a + b or a * b. Two int32 that do not fit make an int64; int64s that do not fit are an error, unlike in expressions.
+// Computes a + b or a * b. An int32 result that overflows becomes an int64. An int64 overflow is an error, unlike in
+// expressions.
 static bool combine(const struct update_leaf *l, struct update_run *r, const bson_value_t *a, const bson_value_t *b,
                     bool multiply, bson_value_t *out) {
   int wa = number_width(a->value_type), wb = number_width(b->value_type), width = wa > wb ? wa : wb;
@@ -77,7 +78,7 @@ static bool combine(const struct update_leaf *l, struct update_run *r, const bso
   return true;
 }
 
-// A result of the same type and value leaves the old one: its sign of zero, its decimal places.
+// If the result has the same type and value, the old value is kept, with its sign of zero and its decimal places.
 static bool change_number(const struct update_leaf *l, struct update_run *r, const bson_value_t *old, bool multiply,
                           bson_value_t *out) {
   if (!value_is_number(old)) return not_numeric(l, r, old);
@@ -144,7 +145,8 @@ static bool apply_current_date(const struct update_leaf *l, struct update_run *r
   if (!l->timestamp) return true;
   *out = (bson_value_t){.value_type = BSON_TYPE_TIMESTAMP};
   out->value.v_timestamp.timestamp = (uint32_t)(r->now_ms / 1000);
-  // Within a second in order of time; never 0, which would mean "to be filled in".
+  // The increment orders the timestamps within one second. It is never 0, which would mark a timestamp that the server
+  // must fill in.
   out->value.v_timestamp.increment = (uint32_t)(r->now_ms % 1000) + 1;
   return true;
 }
@@ -205,7 +207,7 @@ static bool is_below(const char *path, const char *other) {
   return !strncmp(path, other, n) && path[n] == '.';
 }
 
-// Whether a component stands for elements: `$`, `$[]`, `$[id]`.
+// Returns true if a component of the path is `$`, `$[]` or `$[id]`.
 static bool is_dynamic(const char *path) {
   for (const char *at = strchr(path, '$'); at; at = strchr(at + 1, '$')) {
     size_t len = strcspn(at, ".");
@@ -243,7 +245,7 @@ static bool parse_rename(struct update_parser *p, struct update_leaf *l) {
   return update_tree_leaf(p, target->path, target);
 }
 
-// The name of an array on the way to a path of the document before, or NULL.
+// Returns the name of an array that the path passes through in the document, or NULL.
 static const char *through_array(const bson_t *doc, const char *path, struct arena *a) {
   bson_value_t v;
   for (const char *dot = strchr(path, '.'); dot; dot = strchr(dot + 1, '.')) {
@@ -274,7 +276,7 @@ static bool apply_rename_to(const struct update_leaf *l, struct update_run *r, c
     return error_set(r->err, ERR_ImmutableField,
                      "Performing an update on the path '%s' would modify the immutable field '_id'", l->path);
   }
-  path_get(r->doc, l->source, &v); // there, or the leaf would not be active
+  path_get(r->doc, l->source, &v); // the source exists, or else the leaf would not be active
   *out = v;
   return !refuse_arrays(l, r, "destination");
 }

@@ -16,7 +16,7 @@ struct update_leaf;
 // One application to one document.
 struct update_run {
   struct arena *arena;
-  const bson_t *doc; // the document before
+  const bson_t *doc; // the document before the update
   int position;      // for `$`
   int64_t now_ms;
   bool insert;
@@ -24,7 +24,8 @@ struct update_run {
   struct budget *budget; // may be NULL
 };
 
-// The new value of a field (missing: the field goes, or stays away) from the old one (missing: not there).
+// Computes a field's new value from the old one. `old` is missing if the field is absent, and a missing *out removes
+// the field or leaves it absent.
 typedef bool update_function(const struct update_leaf *l, struct update_run *r, const bson_value_t *old,
                              bson_value_t *out);
 
@@ -34,12 +35,12 @@ struct update_parser;
 struct update_operator {
   const char *name;
   update_function *apply;
-  // Checks and takes apart the operand; NULL: any operand.
+  // Validates and parses the operand. If the hook is NULL, any operand is accepted.
   bool (*parse)(struct update_parser *p, struct update_leaf *l);
   enum {
-    PATH_LENIENT, // where the path does not lead to a field nothing happens
-    PATH_STRICT,  // ... but a value in its way that has no fields is an error
-    PATH_CREATES, // makes the path to a field that is not there; the same error
+    PATH_LENIENT, // does nothing if the path does not reach a field
+    PATH_STRICT,  // like PATH_LENIENT, but fails if the path runs into a scalar
+    PATH_CREATES, // creates a missing path, and also fails if it runs into a scalar
   } path;
 };
 
@@ -48,7 +49,7 @@ struct update_leaf {
   const char *path;
   bson_value_t value;
   // Prepared by parse functions.
-  const bson_value_t *values; // $push, $addToSet: what is added; $pullAll: what goes
+  const bson_value_t *values; // $push, $addToSet: the values to add; $pullAll: the values to remove
   size_t n_values;
   bool has_slice, has_position;
   int64_t slice, position;
@@ -64,14 +65,14 @@ enum update_step { STEP_FIELD, STEP_POSITIONAL, STEP_ALL, STEP_FILTERED };
 
 struct update_node {
   const char *name;
-  const char *path; // whole, for errors
+  const char *path; // the full path, for error messages
   enum update_step step;
-  int64_t index;              // of STEP_FIELD: the array index it can be, -1 = none
+  int64_t index;              // STEP_FIELD: the name as an array index, or -1
   const struct match *filter; // STEP_FILTERED
-  struct update_leaf *leaf;   // NULL: children
+  struct update_leaf *leaf;   // NULL if the node has children instead
   struct update_node **children;
   size_t n;
-  size_t place;        // among its parent's children
+  size_t place;        // the node's position among its parent's children
   struct map *by_name; // the children; NULL while there are few
 };
 
@@ -98,29 +99,32 @@ struct update {
   const bson_t *replacement;
   struct transform **stages;
   size_t n_stages;
-  struct variables *vars; // of the pipeline
-  struct budget *budget;  // what its application spends from; may be NULL
-  bool deepens;           // values may come to lie deeper than they were: the result's depth is checked
+  struct variables *vars; // the variables of an update pipeline
+  struct budget *budget;  // applying the update spends from it; may be NULL
+  bool deepens;           // the update can nest values more deeply, so the result's depth is checked
 };
 
 // --- tree (update_tree.c) ---
-bool update_tree_leaf(struct update_parser *p, const char *path, struct update_leaf *l); // err: 40, 56, 2
-bool update_tree_sort(struct update_node *n, struct budget *b, struct error *err);       // when all leaves are there
+// Adds a leaf at the path. Fails with ConflictingUpdateOperators (40), EmptyFieldName (56) or BadValue (2).
+bool update_tree_leaf(struct update_parser *p, const char *path, struct update_leaf *l);
+// Sorts the children of each node. Call it after all leaves have been added.
+bool update_tree_sort(struct update_node *n, struct budget *b, struct error *err);
 struct update_node *update_tree_child(const struct update_node *n, const char *name, size_t len);
-// One node that does what all of them do. NULL: they conflict, or the budget has ended the run.
+// Merges several nodes into one. Returns NULL if they conflict, or if the budget has ended the run.
 struct update_node *update_tree_merge(const struct update_run *r, struct update_node *const *nodes, size_t n);
 bool update_tree_creates(const struct update_node *n, const struct update_run *r);
-bool update_tree_minds(const struct update_node *n, const struct update_run *r); // a value in the way is an error
+// Returns true if a scalar on the path is an error for any leaf below the node.
+bool update_tree_minds(const struct update_node *n, const struct update_run *r);
 bool update_tree_acts(const struct update_node *n, const struct update_run *r);
 
-// The children that speak of an array's elements by other means than their index: a few, while an update may name
-// 100,000 elements.
+// The children that select an array's elements by other means than an index. They are listed separately because they
+// are few, whereas an update may name 100,000 indexes.
 struct element_steps {
-  struct update_node **list, **of; // of: room for those that speak of one element
+  struct update_node **list, **of; // `of` has room for the children that apply to one element
   size_t n;
 };
 struct element_steps update_element_steps(struct arena *a, const struct update_node *n);
-// Puts all children that speak of the element into s->of. Returns how many.
+// Stores all children that apply to the element in s->of, and returns their number.
 size_t update_element_speakers(const struct element_steps *s, const struct update_node *n, const struct update_run *r,
                                uint32_t i, const bson_value_t *v);
 
@@ -131,7 +135,7 @@ extern const struct update_operator UPDATE_FIELD_OPERATORS[];
 extern const struct update_operator UPDATE_ARRAY_OPERATORS[];
 extern const struct update_operator UPDATE_RENAME_FROM, UPDATE_RENAME_TO;
 
-// "_id: 1" for messages.
+// Returns a text such as "_id: 1" for error messages.
 const char *update_document_id(const struct update_run *r);
 
 // --- application (update_apply.c) ---

@@ -1,4 +1,4 @@
-// What update operators changed: their tree beside both versions of the document. See outline.h.
+// Builds the outline of an update with operators, by walking its tree and both versions of the document. See outline.h.
 #include <string.h>
 
 #include "common/query/update/outline_builder.h"
@@ -7,7 +7,7 @@
 static void outline_node(struct outline_level *l, const struct update_node *n, const struct update_run *r,
                          const char *name, const bson_iter_t *before, const bson_iter_t *after);
 
-// The fields or elements of one value that operators speak of.
+// The old and new fields or elements of one value that operators have changed.
 struct versions {
   struct field_finder before, after;
 };
@@ -17,7 +17,7 @@ static void outline_child(struct outline_level *l, const struct update_node *chi
   bson_iter_t before, after;
   bool was = field_find(&v->before, name, &before), is = field_find(&v->after, name, &after);
   bool same = was && is && elements_equal(&before, &after);
-  // A field that takes another one's name counts as set, whatever there was.
+  // The target of a $rename counts as set, even if its value is the same.
   bool renamed = child->leaf && child->leaf->op == &UPDATE_RENAME_TO && update_leaf_is_active(child->leaf, r);
   if (same && !renamed) return;
   if (same)
@@ -48,8 +48,8 @@ static bool speaks_of_many(const struct update_node *n) {
   return false;
 }
 
-// Operators that may speak of many elements. Of several only the one that changed is named, as a whole; false: more
-// than one did, and the array counts as a whole.
+// Outlines operators that may apply to many elements. If they apply to several and only one has changed, that element
+// is recorded as a whole. Returns false if more than one has changed, and the whole array then counts as updated.
 static bool outline_elements(struct outline_level *l, const struct update_node *n, const struct update_run *r,
                              const struct versions *v) {
   bson_iter_t before = v->before.begin, after = v->after.begin, old, new;
@@ -74,17 +74,18 @@ static bool outline_elements(struct outline_level *l, const struct update_node *
   return true;
 }
 
-// $push and $addToSet that only add at the end.
+// Outlines a $push or $addToSet that has only appended elements. Returns false in any other case.
 static bool outline_appended(struct outline_level *l, const struct update_leaf *leaf, struct budget *b,
                              const bson_iter_t *before, const bson_iter_t *after) {
   struct element_bytes was = element_bytes(before), is = element_bytes(after);
   bool adds = strcmp(leaf->op->name, "$push") == 0 || strcmp(leaf->op->name, "$addToSet") == 0;
   if (!adds || leaf->sort || leaf->sort_direction || is.len < was.len) return false;
-  if (was.len == 5 && strcmp(leaf->op->name, "$push") == 0) return false; // an empty array counts as a whole
+  // A $push onto an empty array is recorded as an update of the whole array.
+  if (was.len == 5 && strcmp(leaf->op->name, "$push") == 0) return false;
   if (memcmp(was.data + 4, is.data + 4, was.len - 5) != 0) return false;
   bson_iter_t x, y;
   if (!bson_iter_recurse(before, &x) || !bson_iter_recurse(after, &y)) return false;
-  if (leaf->has_position) { // a place within the array, or right behind it, is an insertion
+  if (leaf->has_position) { // a position up to the array's length counts as an insertion, not an append
     int64_t n = 0;
     for (bson_iter_t rest = x; bson_iter_next(&rest);) n++;
     if (leaf->position <= n) return false;
@@ -94,7 +95,8 @@ static bool outline_appended(struct outline_level *l, const struct update_leaf *
   return true;
 }
 
-// What lies below two different versions of a value. false: nothing smaller than the value is to be named.
+// Outlines the changes inside two different versions of a value. Returns false if the value must be recorded as a
+// whole.
 static bool outline_below(struct outline_level *l, const struct update_node *n, const struct update_run *r,
                           const bson_iter_t *before, const bson_iter_t *after) {
   struct versions v = {.before.budget = r->budget, .after.budget = r->budget};

@@ -61,14 +61,15 @@ static bool update_parse_operators(struct update_parser *p, const bson_t *u) {
 
 // --- array filters ---
 
-// The first component of the paths in a filter, which must be the same everywhere. false: *other is another one.
+// Finds the first component of the paths in an array filter, which must be the same for all of them. Otherwise returns
+// false, and *other is the differing name.
 static bool common_name(struct arena *a, const struct match_node *n, const char **name, const char **other) {
   if (n->path && n->kind != MATCH_NOT) {
     const char *first = arena_strndup(a, n->path, strcspn(n->path, "."));
     *other = first;
     if (*name && strcmp(*name, first) != 0) return false;
     *name = first;
-    return true; // what is below an $elemMatch speaks of its elements
+    return true; // the paths below an $elemMatch are relative to its elements
   }
   for (size_t i = 0; i < n->n; i++) {
     if (!common_name(a, n->children[i], name, other)) return false;

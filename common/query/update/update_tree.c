@@ -17,8 +17,8 @@ struct update_node *update_tree_child(const struct update_node *n, const char *n
 }
 
 static void add_child(struct arena *a, struct update_node *to, struct update_node *child) {
-  enum { MANY = 16 };               // of many children each is found by a map: an update may name 100,000 fields
-  if ((to->n & (to->n + 1)) == 0) { // full at every 2^k - 1
+  enum { MANY = 16 };               // beyond this, a map finds the children, because an update may name 100,000 fields
+  if ((to->n & (to->n + 1)) == 0) { // the array is full whenever n is 2^k - 1
     struct update_node **grown = arena_alloc(a, (2 * to->n + 1) * sizeof(struct update_node *));
     if (to->n) memcpy(grown, to->children, to->n * sizeof(struct update_node *));
     to->children = grown;
@@ -40,7 +40,7 @@ static int compare_names(const void *a, const void *b) {
 }
 
 static bool sort_children(struct update_node *n, struct budget *b, struct error *err) {
-  // Not qsort(): where indexes and names are mixed this order is none, which merging takes without harm.
+  // Do not use qsort(). If indexes and names are mixed, this order is not transitive, which a merge sort tolerates.
   if (!budget_sort(b, n->children, n->n, sizeof(struct update_node *), compare_names, err)) return false;
   for (size_t i = 0; i < n->n; i++) n->children[i]->place = i;
   return true;
@@ -71,7 +71,7 @@ static bool classify(struct update_parser *p, struct update_node *n, const char 
   if (n->name[0] != '$') return true;
   bool positional = len == 1, all = strcmp(n->name, "$[]") == 0;
   bool filtered = !all && len > 3 && n->name[1] == '[' && n->name[len - 1] == ']';
-  if (!positional && !all && !filtered) return true; // a field's name like any other
+  if (!positional && !all && !filtered) return true; // an ordinary field name
   if (first) {
     return error_set(p->err, ERR_BadValue, "Cannot have %s (i.e. '%s') element in the first position in path '%s'",
                      positional ? "positional" : "array filter identifier", n->name, full);
@@ -151,7 +151,7 @@ struct update_node *update_tree_merge(const struct update_run *r, struct update_
     for (size_t k = 0; k < nodes[i]->n; k++) {
       const struct update_node *child = nodes[i]->children[k];
       if (!budget_check(r->budget, r->err)) return NULL;
-      if (update_tree_child(out, child->name, strlen(child->name))) continue; // joined already
+      if (update_tree_child(out, child->name, strlen(child->name))) continue; // already merged
       size_t count = 0;
       for (size_t other = i; other < n; other++) {
         struct update_node *found = update_tree_child(nodes[other], child->name, strlen(child->name));
@@ -167,7 +167,7 @@ struct update_node *update_tree_merge(const struct update_run *r, struct update_
   return sort_children(out, r->budget, r->err) ? out : NULL;
 }
 
-// What does nothing this time creates no path either.
+// Returns false if the leaf does nothing in this run. Such a leaf does not create its path either.
 bool update_leaf_is_active(const struct update_leaf *l, const struct update_run *r) {
   bson_value_t v;
   // If the budget ends the run, its next check reports that.

@@ -1,10 +1,10 @@
-// Accumulators as pipelines call them: their arguments, and how an accumulator of a group begins.
+// Parses the calls of accumulators in a pipeline, and starts the accumulators of a group.
 #include <string.h>
 
 #include "common/query/pipeline/accumulators/accumulators.h"
 #include "common/query/variables.h"
 
-// {$count: {}} counts what it is given: documents.
+// Returns true for an empty document, which is the argument of {$count: {}}.
 static bool is_empty(const bson_value_t *arg) {
   bson_iter_t it;
   return value_is_doc(arg) && value_iter(arg, &it) && !bson_iter_next(&it);

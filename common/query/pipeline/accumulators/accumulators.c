@@ -43,7 +43,7 @@ static bool add_count(struct accumulator *a, const bson_value_t *v, struct error
   return true;
 }
 
-// --- $avg: the sum and how many numbers made it ---
+// --- $avg: keeps the sum and the count ---
 
 static bool add_avg(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_number(v)) return true;
@@ -232,10 +232,10 @@ static void result_std_dev_samp(struct accumulator *a, struct arena *scratch, bs
 
 // --- $mergeObjects ---
 
-// The fields of all documents one after another, so that taking one in costs what it is long. Those that are repeated
-// are joined now and then, when they have doubled the list.
+// The fields of all documents are appended to one list, so adding a document takes time proportional to its size.
+// Duplicate names are merged whenever the list has doubled.
 
-// If the budget ends it, the result is incomplete.
+// Merges the duplicate fields of the list. The result is incomplete if the budget ends the work.
 static bson_value_t join_fields(const struct accumulator *a, struct arena *scratch) {
   struct evaluation v = {.scratch = scratch, .budget = a->call ? a->call->budget : NULL};
   struct object_builder joined;

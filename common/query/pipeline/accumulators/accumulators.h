@@ -15,8 +15,8 @@ struct accumulator_parser;
 // An accumulator as a pipeline calls it: {$sum: "$a"}, {$topN: {n: 2, sortBy: {a: 1}, output: "$b"}}.
 struct accumulator_call {
   const struct accumulator_type *type;
-  bson_value_t argument;    // as it was given
-  struct expression *input; // what is taken in of each document
+  bson_value_t argument;    // the argument as the client wrote it
+  struct expression *input; // computes the value that each document contributes
   struct expression *n;     // how many values are kept; a function of the group's _id
   struct sort *sort;
   const double *quantiles;
@@ -26,7 +26,7 @@ struct accumulator_call {
   const struct collation *collation;
 };
 
-// A value that belongs to whoever holds it; the memory is used again when it is replaced.
+// A value that its holder owns. The memory is reused when the value is replaced.
 struct owned_value {
   bson_t *holder; // {"": value}; NULL if no value has needed a copy
   bson_value_t value;
@@ -34,10 +34,10 @@ struct owned_value {
 
 struct accumulator {
   const struct accumulator_type *type;
-  struct arena *arena;                 // of the $group; lives as long as the accumulator
-  const struct accumulator_call *call; // NULL: of a type that needs none
+  struct arena *arena;                 // the arena of the $group, which lives as long as the accumulator
+  const struct accumulator_call *call; // may be NULL if the type does not need it
   struct ranking *ranking;             // $topN, $minN, $firstN...
-  const bson_t *doc;                   // that is being taken in, for those that sort by it
+  const bson_t *doc;                   // the current document, for the accumulators that sort by its fields
   const struct collation *collation;   // NULL = simple
   int64_t count;
   size_t bytes; // memory held, roughly
@@ -50,7 +50,7 @@ struct accumulator {
       double mean, squares;        // $stdDev: Welford's running mean and sum of squared distances from it
       struct owned_value held;
       bson_t *list;             // $push, $addToSet; $mergeObjects: fields, some of them repeated
-      size_t joined;            // $mergeObjects: the list's length when none was
+      size_t joined;            // $mergeObjects: the list's size after duplicates were last removed
       struct element_set *seen; // $addToSet: the elements of `list`; NULL while there are few
     };
   };
@@ -58,16 +58,17 @@ struct accumulator {
 
 struct accumulator_type {
   const char *name;
-  // Takes a value in; missing where the expression gave none. false: err is set.
+  // Adds a value, which is missing if the expression gave none. Returns false after setting err.
   bool (*add)(struct accumulator *a, const bson_value_t *v, struct error *err);
-  bool (*merge)(struct accumulator *a, const bson_value_t *partial, struct error *err); // NULL: as add
+  bool (*merge)(struct accumulator *a, const bson_value_t *partial, struct error *err); // NULL = use add()
   void (*result)(struct accumulator *a, struct arena *scratch, bson_value_t *out);
-  void (*partial)(struct accumulator *a, struct arena *scratch, bson_value_t *out); // NULL: as result
-  // Of those whose argument is not one expression:
+  void (*partial)(struct accumulator *a, struct arena *scratch, bson_value_t *out); // NULL = use result()
+  // The next three members are for accumulators whose argument is not a single expression.
   bool (*parse)(struct accumulator_parser *p, const bson_value_t *arg, struct accumulator_call *out);
   void (*begin)(struct accumulator *a, int64_t n);
-  const char *input; // the name of the argument that is taken in of each document
-  // Of scripts, which can fail at both ends: instead of begin, and of result and partial.
+  const char *input; // the name of the argument that is evaluated for each document
+  // Scripts can fail when they start and when they finish. They use start() in place of begin(), and finish() in place
+  // of result() and partial().
   bool (*start)(struct accumulator *a, const bson_value_t *id, struct arena *scratch, struct error *err);
   bool (*finish)(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out, struct error *err);
 };
@@ -85,25 +86,26 @@ extern const struct accumulator_type ACCUMULATORS_SCRIPT[];  // accumulators_scr
 const struct accumulator_type *accumulator_find(const char *name);
 void accumulator_init(struct accumulator *a, const struct accumulator_type *type, struct arena *arena);
 
-// {op: arg}. merging: arg is what accumulator_merging_call() made. What is wrong has MongoDB's codes.
+// Parses {op: arg}. If `merging` is set, `arg` comes from accumulator_merging_call(). Errors have MongoDB's codes.
 bool accumulator_parse(struct arena *a, const char *op, const bson_value_t *arg, bool merging, struct variables *vars,
                        struct accumulator_call *out, struct error *err);
-// The same from a field of $group, name: {op: arg}.
+// Works like accumulator_parse() for a field of $group, which has the form name: {op: arg}.
 bool accumulator_parse_field(struct arena *a, const char *name, const bson_value_t *spec, bool merging,
                              struct variables *vars, struct accumulator_call *out, struct error *err);
-// The call with which a router merges the partial values that documents have in the field `name`.
+// Builds the call with which a router merges the partial values in the documents' field `name`.
 void accumulator_merging_call(const struct accumulator_call *c, const char *name, bson_t *out);
-// An accumulator of a group with this _id (missing: none); c has to outlive it.
+// Starts an accumulator for the group with this _id, which is missing if there is no group. `c` must outlive the
+// accumulator.
 bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, const bson_value_t *id,
                        struct arena *arena, struct arena *scratch, struct error *err);
 bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err);
-// Takes in what the call says of a document, or (merge) the partial value that it has.
+// Evaluates the call's input on a document, and adds the result. With `merge`, that result is a partial value.
 bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err);
-// Its result, or its partial value.
+// Computes the accumulator's result, or its partial value if `partial` is set.
 bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
                         struct error *err);
 
-// A copy of v, which does not point into the old one, becomes a->held.
+// Stores a copy of `v` in a->held. `v` must not point into the value that it replaces.
 static inline void accumulator_hold(struct accumulator *a, const bson_value_t *v) {
   if (!a->held.holder)
     a->held.holder = arena_bson(a->arena);
@@ -115,7 +117,8 @@ static inline void accumulator_hold(struct accumulator *a, const bson_value_t *v
   (void)doc_value(a->held.holder, "", &a->held.value);
 }
 
-// Arguments of $median and $percentile, as the expressions have them too. $percentile's `p` goes into *out.
+// Checks the arguments of $median and $percentile, which the expressions of these names share. Stores the `p` of
+// $percentile in *out.
 bool accumulator_check_quantiles(const bson_value_t *v, struct arena *a, struct accumulator_call *out,
                                  struct error *err);
 bool accumulator_check_method(const char *name, const bson_value_t *v, struct error *err);

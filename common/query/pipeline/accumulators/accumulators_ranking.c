@@ -1,5 +1,5 @@
-// Accumulators that keep several values, or the one that comes first in an order of their own: $top, $topN, $bottom,
-// $bottomN, $firstN, $lastN, $minN, $maxN; and $median, $percentile.
+// Accumulators that keep several values, or that select a value by their own order: $top, $topN, $bottom, $bottomN,
+// $firstN, $lastN, $minN and $maxN. This file also has $median and $percentile.
 #include <string.h>
 
 #include "common/bson/doc_array.h"
@@ -9,7 +9,7 @@
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 
-// --- what all of them have in common ---
+// --- shared code ---
 
 static struct budget *budget_of(const struct accumulator *a) {
   return a->call ? a->call->budget : NULL;
@@ -69,7 +69,7 @@ static bool add_sorted(struct accumulator *a, const bson_value_t *v, struct erro
   return add_ranked(a, &key, v);
 }
 
-// --- $firstN, $lastN: as they come ---
+// --- $firstN, $lastN: in input order ---
 
 static bool add_arrival(struct accumulator *a, const bson_value_t *v, struct error *err) {
   struct buf none = {0};
@@ -135,11 +135,11 @@ static void result_percentile(struct accumulator *a, struct arena *scratch, bson
 
 struct argument {
   const char *name;
-  int32_t missing; // the code when it is not given; 0: it need not be
+  int32_t missing; // the error code if the argument is absent, or 0 if it is optional
   bson_value_t v;
 };
 
-// {name: value, ...} into `args`, which end with one without a name.
+// Parses {name: value, ...} into `args`, whose last entry has no name.
 static bool read_arguments(struct accumulator_parser *p, const bson_value_t *arg, int32_t no_object, int32_t unknown,
                            struct argument *args) {
   if (!value_is_doc(arg)) {

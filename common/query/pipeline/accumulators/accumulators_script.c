@@ -1,7 +1,7 @@
 // Accumulators in JavaScript: $accumulator, and mapReduce's {$_jsReduce: {merge: reduce, accumulateArgs: the value}}.
 //
-// What they take in waits in a list until that is at least as large as the state, which travels with every call: so a
-// state that grows costs no more than its size.
+// The state is sent to the script with every call. Input values are therefore queued until the queue is at least as
+// large as the state, which keeps the total cost linear even if the state grows.
 #include "common/bson/doc_array.h"
 #include "common/query/expression/expression_internal.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
@@ -11,7 +11,7 @@
 
 enum { FOLD_BYTES = 16 * 1024, REDUCE_BYTES = 1024 * 1024 };
 
-// One that was not given has no code.
+// The accumulator's scripts. A script that was not given has no code.
 struct accumulator_scripts {
   struct script init, accumulate, merge, finalize;
   struct expression *init_args; // NULL: none
@@ -63,7 +63,7 @@ static bool parse_accumulator(struct accumulator_parser *p, const bson_value_t *
          error_set(p->err, 4544708, "%s needs 'accumulate'", p->name);
 }
 
-// --- what waits ---
+// --- the queue of input values ---
 
 static void queue(struct accumulator *a, const bson_value_t *v) {
   if (!a->list) a->list = arena_bson(a->arena);
@@ -73,7 +73,7 @@ static void queue(struct accumulator *a, const bson_value_t *v) {
 }
 
 static void empty_queue(struct accumulator *a) {
-  bson_destroy(a->list); // not bson_reinit(), after which each of many groups would keep the room
+  bson_destroy(a->list); // Destroy the list, because after bson_reinit() each of many groups would keep its buffer.
   bson_init(a->list);
   a->n = 0;
 }
@@ -90,7 +90,7 @@ static bool call(const struct accumulator *a, const struct script *s, bson_value
   return script_run(s, SCRIPT_CALL, NULL, &args, a->call->budget, scratch, out, err);
 }
 
-// --- $accumulator: it holds the state ---
+// --- $accumulator: a->held is the state ---
 
 static bool start_state(struct accumulator *a, const bson_value_t *id, struct arena *scratch, struct error *err) {
   const struct accumulator_scripts *s = a->call->scripts;
@@ -142,7 +142,7 @@ static bool finish_state(struct accumulator *a, bool partial, struct arena *scra
          call(a, finalize, arguments(scratch, out, NULL), scratch, out, err);
 }
 
-// --- reduce: it holds the key; what was reduced is one of the values again ---
+// --- reduce: a->held is the key, and each result is queued as a further value ---
 
 static bool start_reduce(struct accumulator *a, const bson_value_t *id, struct arena *scratch, struct error *err) {
   bson_value_t key = value_is_missing(id) ? value_null() : *id;
@@ -152,7 +152,7 @@ static bool start_reduce(struct accumulator *a, const bson_value_t *id, struct a
 
 static bool reduce(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out, struct error *err) {
   struct evaluation v = {.scratch = scratch};
-  struct array_builder reversed; // as MongoDB gives them
+  struct array_builder reversed; // MongoDB passes the values in reverse order
   bson_value_t values = value_array(a->list);
   size_t n;
   const bson_value_t *each = array_elements(scratch, &values, &n);

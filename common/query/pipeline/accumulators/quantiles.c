@@ -1,5 +1,5 @@
-// Quantiles: numbers with how many each stands for. When there are too many, neighbours are joined, fewer towards the
-// ends, where quantiles are asked for to the promille.
+// The state is a list of weighted points. If there are too many, neighbouring points are merged. Fewer are merged near
+// the ends, because quantiles such as 0.999 need more precision there.
 #include "common/query/pipeline/accumulators/quantiles.h"
 
 #include <math.h>
@@ -20,7 +20,7 @@ struct point {
 struct quantiles {
   struct point *points;
   size_t n, cap;
-  size_t sorted; // so many of them, the first ones
+  size_t sorted; // the number of leading points that are sorted
   double total;
   unsigned selections; // the quantiles that were found without sorting
 };
@@ -41,7 +41,8 @@ static int by_number(const void *a, const void *b) {
   return (x->x > y->x) - (x->x < y->x);
 }
 
-// Few new ones find their places one by one: a running window asks again after each.
+// Sorts the points. A few new points are inserted one by one, because a growing window asks for a result after each
+// number.
 static void sort_points(struct quantiles *q) {
   enum { FEW = 16 };
   if (q->n - q->sorted > FEW) {
@@ -141,7 +142,7 @@ double quantiles_at(struct quantiles *q, double p) {
   if (is_exact) return q->points[(size_t)rank].x;
   for (; i + 1 < q->n && before + q->points[i].weight <= rank; i++) before += q->points[i].weight;
   const struct point *at = &q->points[i];
-  // A point stands in the middle of those it was made of; between two of them the way is straight.
+  // A point lies at the middle rank of the numbers that it stands for. Interpolate linearly between two points.
   double off = rank - (before + (at->weight - 1) / 2);
   if (at->weight <= 1 || off == 0 || (off < 0 ? i == 0 : i + 1 == q->n)) return at->x;
   const struct point *beside = off < 0 ? at - 1 : at + 1;

@@ -1,4 +1,5 @@
-// Quantiles of a stream of numbers: exact for some thousand of them, then approximate, in bounded memory.
+// Computes quantiles of a stream of numbers in bounded memory. They are exact for a few thousand numbers, and
+// approximate beyond that.
 #ifndef SHARDLET_QUERY_QUANTILES_H
 #define SHARDLET_QUERY_QUANTILES_H
 
@@ -11,13 +12,14 @@ struct quantiles;
 struct quantiles *quantiles_new(struct arena *a);  // belongs to the arena
 void quantiles_add(struct quantiles *q, double x); // NaN is left out
 bool quantiles_any(const struct quantiles *q);
-double quantiles_at(struct quantiles *q, double p); // 0 (least) to 1; the least number that p of them do not exceed
+// Returns the smallest number that at least the fraction p of all numbers do not exceed. p ranges from 0 to 1.
+double quantiles_at(struct quantiles *q, double p);
 // Returns the position of the quantile p among `count` sorted numbers. `count` must be positive.
 double quantiles_rank(double count, double p);
 size_t quantiles_bytes(const struct quantiles *q);
 
-// The state as an array, and such an array taken in.
+// quantiles_save() writes the state as an array, and quantiles_merge() adds such an array to a state.
 void quantiles_save(const struct quantiles *q, bson_t *array);
-bool quantiles_merge(struct quantiles *q, const bson_value_t *array); // false: not such an array
+bool quantiles_merge(struct quantiles *q, const bson_value_t *array); // Returns false if the array is malformed.
 
 #endif

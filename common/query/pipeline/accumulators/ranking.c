@@ -1,4 +1,4 @@
-// The values that come first or last by a key: a heap with the one on top that goes next.
+// A ranking is a heap whose top is the next value to be evicted.
 #include "common/query/pipeline/accumulators/ranking.h"
 
 #include <stdlib.h>
@@ -66,7 +66,7 @@ static int by_rank(const void *a, const void *b, void *ranking) {
   return order ? order : (x->arrival > y->arrival) - (x->arrival < y->arrival);
 }
 
-// Whether x has to go before y when there are too many. Of equal keys the one that came last goes.
+// Returns true if x must be evicted before y. If their keys are equal, the later one is evicted first.
 static inline bool goes_first(const void *a, const void *b, const void *ranking) {
   const struct ranked *x = a, *y = b;
   const struct ranking *r = ranking;
@@ -111,7 +111,8 @@ size_t ranking_bytes(const struct ranking *r) {
   return r->bytes + r->cap * sizeof *r->heap;
 }
 
-// In order; it is a heap again afterwards, as values may follow (a window gives its result after each).
+// Sorts the values. The caller must restore the heap with make_heap(), because more values may follow. A window asks
+// for a result after each value.
 static void sort_heap(struct ranking *r, struct budget *b) {
   (void)budget_sort_by(b, r->heap, r->n, sizeof *r->heap, by_rank, r, NULL);
 }

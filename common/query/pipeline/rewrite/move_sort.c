@@ -117,8 +117,8 @@ static bool admits_sort(struct rewrite *r, size_t at, const bson_value_t *patter
 
 // Moves the $sort at `at`, and removes a $sort directly before its new place.
 //
-// Behind guards, the sort meets only the documents that it would have met anyway. It then cannot fail on others, and it
-// can keep its limit, which bounds its memory.
+// With guards (rewrite.h) in front of it, the sort receives only the documents that it would have received anyway. It
+// then cannot fail on other documents, and it can keep its limit, which bounds its memory.
 static void advance_sort(struct rewrite *r, size_t at) {
   size_t to = at;
   while (to && r->n < REWRITE_MAX_STAGES - 1 && admits_sort(r, to - 1, &r->stages[at].spec)) to--;

@@ -9,11 +9,12 @@
 
 enum { MAX_SERIES = 192 };
 
-// One decade. The E series from 48 on are its equal parts, rounded to three digits.
+// The numbers of one decade of each series. From E48 on, they are computed by dividing the decade into equal ratios and
+// rounding to three digits.
 static const struct granularity {
   const char *name;
   size_t n;
-  const short *numbers; // NULL: computed; n 0: powers of two
+  const short *numbers; // NULL if they are computed; if n is 0, the series is the powers of two
 } SERIES[] = {
     {"R5", 5, (const short[]){10, 16, 25, 40, 63}},
     {"R10", 10, (const short[]){100, 125, 160, 200, 250, 315, 400, 500, 630, 800}},
@@ -48,7 +49,7 @@ const struct granularity *granularity_find(const char *name) {
 static int number_at(const struct granularity *g, size_t i) {
   if (g->numbers) return g->numbers[i];
   int n = (int)lround(100 * pow(10, (double)i / (double)g->n));
-  return n == 919 ? 920 : n; // the standard's one exception
+  return n == 919 ? 920 : n; // the only number in the standard that differs from the formula
 }
 
 static bson_value_t power_of_two(const bson_value_t *v, bool up) {

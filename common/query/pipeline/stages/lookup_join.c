@@ -15,7 +15,8 @@
 enum {
   FIRST_BATCH = 100,
   LARGEST_BATCH = 1600,
-  // A batch also reads the partners beyond a limit. These amounts for each document cost about as much as a read of its own.
+  // A batch also reads partners beyond the limit. For each document, it may read this much extra, which costs about as
+  // much as a separate query.
   SPARE_PARTNERS = 8,
   SPARE_BYTES = 32768,
 };
@@ -30,7 +31,7 @@ static void add_last(struct bson_array *l, const bson_value_t *v) {
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) bson_array_add_value(l, *bson_iter_value(&it));
 }
 
-// The first component is a field's name also when it is a number; later ones are places in arrays as well.
+// The first component is always a field name, even if it is a number. Later components can also be array indexes.
 static void collect(struct bson_array *l, const uint8_t *data, size_t len, const char *path) {
   size_t part = path_part_length(path, len);
   bson_iter_t it;
@@ -84,7 +85,7 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
     bson_append_document_end(filter, &condition);
     return filter;
   }
-  // $in would search by a regular expression.
+  // Use $eq, because $in would treat a regular expression as a pattern.
   bson_append_array_begin(filter, "$or", -1, &list);
   for (bson_iter_t it = doc_iter(values); bson_iter_next(&it) && memory_check(NULL);) {
     bson_t *one = DOC_BEGIN(&list, bson_iter_key(&it));
@@ -103,12 +104,12 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
 struct probe {
   const struct match *match;
   const bson_t *filter;
-  size_t *partners; // places in join.partners
+  size_t *partners; // indexes into join.partners
   size_t n, cap;
 };
 
-// The probes that ask for a value. Whether a document that has it is theirs the probe's match says: a path through
-// arrays and nulls have rules of their own.
+// The probes that look for one value. They are only candidates. Each probe's match decides whether a document with that
+// value is its partner, because nulls and paths through arrays have special rules.
 struct asking {
   struct probe **probes;
   size_t n, cap;
@@ -124,8 +125,8 @@ struct join {
   const char *collection, *local, *foreign;
   struct match_path *foreign_path;
   const bson_t *restriction; // may be NULL
-  int64_t limit;             // of a document's partners, or 0
-  struct arena *arena;       // of the batch
+  int64_t limit;             // the most partners for one document, or 0
+  struct arena *arena;       // holds the current batch
   struct map *probes;        // by their values' keys
   struct map *asking;        // by a value's key
   struct bson_array values;
@@ -138,8 +139,8 @@ struct join {
   struct buf key;
   size_t want;
   bool source_ended;
-  bool apart;                // too many partners: each document asks for its own
-  struct foreign_read *read; // ... by this
+  bool apart;                // the batch has too many partners, so each document runs its own query
+  struct foreign_read *read; // the current query
 };
 
 static void end_read(struct join *j) {
@@ -172,7 +173,7 @@ void join_restrict(struct join *j, const bson_t *filter, int64_t limit) {
 }
 
 static void ask(struct join *j, struct asking *x, struct probe *p) {
-  if (x->n && x->probes[x->n - 1] == p) return; // [1, 1]
+  if (x->n && x->probes[x->n - 1] == p) return; // the probe repeats a value, as in [1, 1]
   ARENA_PUSH(j->arena, x->probes, x->n, x->cap, p);
 }
 
@@ -230,7 +231,9 @@ static void begin_batch(struct join *j) {
   j->docs = NULL;
   j->partners = NULL;
   j->n_docs = j->cap_docs = j->at = j->n_partners = j->cap_partners = j->partner_bytes = 0;
-  j->apart &= j->limit > 0; // Another attempt could examine many documents that no read of its own needs.
+  // With a limit, keep the separate queries, because another batch could examine many documents that they would not
+  // need.
+  j->apart &= j->limit > 0;
 }
 
 static bool take_docs(struct join *j, struct error *err) {
@@ -254,7 +257,7 @@ static bool take_docs(struct join *j, struct error *err) {
 
 // --- their partners ---
 
-struct offer { // of one document to the probes
+struct offer { // offers one foreign document to the probes
   struct join *j;
   const bson_t *doc;
   size_t place;
@@ -275,14 +278,15 @@ static void offer_value(void *ctx, const bson_value_t *v) {
   offer_to(o, asking_for(o->j, v, &o->j->key));
 }
 
-// If the budget ends it, the caller's next spending fails.
+// Assigns a foreign document to the probes that it matches. If the budget ends the work, the caller's next spending
+// fails.
 static void add_partner(struct join *j, const bson_t *doc) {
   doc = doc_copy(j->arena, doc); // matching may yield
   j->partner_bytes += doc->len;
   struct offer o = {.j = j, .doc = doc, .place = j->n_partners};
   offer_to(&o, &j->nulls);
   match_path_each(j->foreign_path, doc, offer_value, &o);
-  if (!o.taken) return; // changed since it was found
+  if (!o.taken) return; // no probe matches, so the document has changed since it was found
   ARENA_PUSH(j->arena, j->partners, j->n_partners, j->cap_partners, doc);
 }
 
@@ -321,7 +325,8 @@ bool join_next(struct join *j, const bson_t **doc, struct error *err) {
     begin_batch(j);
     if (!take_docs(j, err)) return false;
     if (!j->n_docs) return true;
-    j->apart |= j->limit && j->n_docs < SPARE_PARTNERS; // Without an index, only such a read ends its scan early.
+    // A small batch with a limit uses separate queries, because without an index only those can end their scans early.
+    j->apart |= j->limit && j->n_docs < SPARE_PARTNERS;
     if (!j->apart && !take_partners(j, err)) return false;
   }
   const struct local_doc *next = &j->docs[j->at++];

@@ -1,4 +1,5 @@
-// $bucketAuto: as many buckets as asked for, about equally full, over the documents sorted by an expression.
+// Implements $bucketAuto, which sorts the documents by an expression and divides them into the requested number of
+// buckets of about equal size.
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -18,16 +19,16 @@ struct bucket_auto {
   const struct granularity *granularity; // NULL: none
   struct output *outputs;
   size_t n_outputs;
-  // Running.
-  struct sorter *sorted; // {k: what it is sorted by, i: how many came before it, d: the document}
+  // The state during execution.
+  struct sorter *sorted; // holds {k: sort value, i: input position, d: document}
   size_t n;
-  const bson_t *ahead;      // the next of them, NULL at the end
-  bson_value_t key;         // ... and its k
-  struct metadata metadata; // ... and its metadata
-  int64_t given;            // buckets
-  bson_value_t last;        // the boundary between the bucket before and the next, by granularity
-  struct arena *bucket;     // of the one being made
-  struct sorter *taken;     // its documents, in the order in which they came: so $push and $first are to see them
+  const bson_t *ahead;      // the next record of `sorted`, or NULL at the end
+  bson_value_t key;         // the sort value of `ahead`
+  struct metadata metadata; // the metadata of `ahead`
+  int64_t given;            // the number of buckets returned so far
+  bson_value_t last;        // with a granularity, the upper boundary of the previous bucket
+  struct arena *bucket;     // holds the current bucket
+  struct sorter *taken;     // the current bucket's documents in input order, which $push and $first need
 };
 
 // --- parsing ---
@@ -168,13 +169,14 @@ static bool take_one(struct stage *s, struct bucket_auto *b, struct error *err) 
          sorter_work(b->taken, err) && look_ahead(s, b, err);
 }
 
-// Whether the next document belongs to a bucket that has its share and reaches to `max`: equal values stay together.
+// Returns true if the next document must join a bucket that is already full and ends at `max`, because equal values
+// stay together.
 static bool belongs(const struct stage *s, const struct bucket_auto *b, const bson_value_t *max) {
   int order = value_compare_by(pipeline_collation(s->pipeline), &b->key, max);
   return b->granularity ? order < 0 || value_double(&b->key) == 0 : order == 0;
 }
 
-// Takes the documents of the next bucket, and tells its boundaries.
+// Takes the documents of the next bucket, and sets its boundaries.
 static bool take_bucket(struct stage *s, struct bucket_auto *b, bson_value_t *min, bson_value_t *max,
                         struct error *err) {
   size_t share = b->given + 1 == b->n_buckets ? b->n : (b->n * 2 + (size_t)b->n_buckets) / (2 * (size_t)b->n_buckets);
@@ -193,7 +195,7 @@ static bool take_bucket(struct stage *s, struct bucket_auto *b, bson_value_t *mi
     if (!take_one(s, b, err)) return false;
   }
   if (b->ahead && !b->granularity) *max = b->key;
-  // Zero is in no series: a bucket of zeros reaches to below the next number.
+  // No series contains zero, so a bucket of zeros ends at the series' number below the next value.
   if (b->ahead && b->granularity && value_double(max) == 0) *max = granularity_round(b->granularity, &b->key, false);
   b->last = *max;
   return sorter_finish(b->taken, pipeline_budget(s->pipeline), err);

@@ -1,7 +1,7 @@
-// $densify: documents for the values that a numeric field or a date lacks between its least and its greatest.
+// Implements $densify, which generates documents for the missing values of a numeric or date field within a range.
 //
-// It stands for a $sort by the field and the stage that fills up, which keeps for each partition the value to come.
-// Where partitions have bounds of their own they come one after the other, so that only one is open at a time.
+// It expands to a $sort by the field, followed by a stage that fills the gaps and tracks the next value of each
+// partition. If the partitions have their own bounds, they arrive one after another, so only one is open at a time.
 #include <string.h>
 
 #include "common/base/map.h"
@@ -17,27 +17,27 @@ enum { MAX_GENERATED = 500000 };
 struct partition {
   struct arena *arena;
   struct key key;
-  struct transform *make; // of {v: value} the document that has it
-  bson_value_t next;      // the value to come: a number or a date
+  struct transform *make; // builds a generated document from {v: value}
+  bson_value_t next;      // the next value to generate, which is a number or a date
   size_t bytes;
   struct partition *after;
 };
 
 struct densify {
-  const char *field, *unit; // unit NULL: numbers
+  const char *field, *unit; // `unit` is NULL for a numeric field
   const char **by;          // partitionByFields
   size_t n_by;
-  bson_value_t step, lower, upper; // bounds missing: the data's
-  bool of_partition;               // ... each partition's own
-  struct expression *advance;      // of {v: value} the next one
-  // Running.
+  bson_value_t step, lower, upper; // if the bounds are missing, they come from the data
+  bool of_partition;               // each partition has its own bounds from the data
+  struct expression *advance;      // computes the next value from {v: value}
+  // The state during execution.
   struct arena *held_arena;
-  const bson_t *held; // the document that comes after what is made up before it
-  bson_value_t value; // its own
+  const bson_t *held; // an input document that waits until the gap before it is filled
+  bson_value_t value; // the field's value in `held`
   struct partition *held_in;
   struct map *open; // partitions by key
   struct partition *first, *finishing;
-  bson_value_t least, greatest; // of all values seen; missing: none
+  bson_value_t least, greatest; // the extremes of all values so far; missing if there were none
   bool ended;
   size_t generated, bytes;
 };
@@ -207,7 +207,7 @@ static bool parse_options(struct stage_parser *p, const bson_value_t *spec, stru
   return (d->advance = window_parse_offset(p, &d->step, &unit)) != NULL;
 }
 
-// Whether a partition has seen all its documents when the next one begins.
+// Returns true if each partition's documents all arrive before those of the next partition.
 static bool one_by_one(const struct densify *d) {
   return d->n_by && (d->of_partition || !value_is_missing(&d->lower));
 }
@@ -240,11 +240,11 @@ static bool advance(const struct densify *d, struct partition *p, const bson_val
   bson_value_t next;
   doc_append_value(doc, "v", from);
   if (!expression_eval(d->advance, scratch, doc, &next, err)) return false;
-  p->next = next; // a number or a date points nowhere
+  p->next = next; // a number or a date does not point into the scratch arena
   return true;
 }
 
-// What makes this partition's documents: {$project: {by...: their values, field: "$v"}}.
+// Builds the projection that generates this partition's documents: {$project: {by...: their values, field: "$v"}}.
 static bool prepare_documents(struct stage *s, const struct densify *d, struct partition *p, const bson_t *like,
                               struct error *err) {
   bson_t *project = arena_bson(p->arena), literal;
@@ -258,7 +258,8 @@ static bool prepare_documents(struct stage *s, const struct densify *d, struct p
       continue;
     }
     if (value_is_array(&v)) {
-      return error_set(err, 5733411, "Densify partition fields cannot be arrays"); // of which element would it be?
+      // With an array, it would be unclear to which element's partition a generated document belongs.
+      return error_set(err, 5733411, "Densify partition fields cannot be arrays");
     }
     bson_append_document_begin(project, d->by[i], -1, &literal);
     doc_append_value(&literal, "$literal", &v);
@@ -279,7 +280,7 @@ static struct partition *begin_partition(struct stage *s, struct densify *d, str
   p->key = (struct key){arena_memdup(a, key.data ? key.data : (const uint8_t *)"", key.len), key.len};
   p->next = !value_is_missing(&d->lower) ? d->lower : d->of_partition ? *value : d->least;
   if (one_by_one(d)) {
-    d->finishing = d->first; // its documents have all been there
+    d->finishing = d->first; // the previous partition has no further documents
     d->first = NULL;
     map_free(d->open, NULL);
     d->open = map_new();
@@ -287,7 +288,7 @@ static struct partition *begin_partition(struct stage *s, struct densify *d, str
   p->after = d->first;
   d->first = p;
   map_put(d->open, key.data, key.len, p);
-  p->bytes = 2 * key.len + 2048; // roughly
+  p->bytes = 2 * key.len + 2048; // an estimate
   d->bytes += p->bytes;
   return prepare_documents(s, d, p, like, err) ? p : NULL;
 }
@@ -301,7 +302,7 @@ static struct partition *partition_of(struct stage *s, struct densify *d, const 
     if (!path_get(doc, d->by[i], &v)) v = value_missing();
     key_append_by(pipeline_collation(s->pipeline), &key, &v, false);
   }
-  buf_add_byte(&key, 0); // never empty
+  buf_add_byte(&key, 0); // keeps the key from being empty
   struct partition *p = map_get(d->open, key.data, key.len);
   return p ? p : begin_partition(s, d, (struct key){key.data, key.len}, doc, value, err);
 }
@@ -317,7 +318,8 @@ static bool check_value(const struct densify *d, const bson_value_t *v, struct e
          error_set(err, 6053600, "Encountered date densify value in collection when step does not have a date unit.");
 }
 
-// Takes the next document in. It is given at once when it lacks the field (*doc), else held back.
+// Reads the next input document. If it lacks the field, it is returned at once in *doc. Otherwise it is kept in
+// d->held.
 static bool take_in(struct stage *s, struct densify *d, const bson_t **doc, struct error *err) {
   bson_value_t v;
   if (!stage_pull(s, doc, err)) return false;
@@ -341,7 +343,7 @@ static bool take_in(struct stage *s, struct densify *d, const bson_t **doc, stru
   return true;
 }
 
-// The document of p's next value.
+// Generates the document for the partition's next value.
 static bool generate(struct stage *s, struct densify *d, struct partition *p, const bson_t **doc, struct error *err) {
   bson_t *from = arena_bson(s->scratch);
   if (++d->generated > MAX_GENERATED) {
@@ -387,7 +389,7 @@ static bool next_densify(struct stage *s, const bson_t **doc, struct error *err)
       return true;
     }
     if (d->ended) return true;
-    if (!d->n_by && !value_is_missing(&d->lower) && !d->first) { // its range is filled even without any document
+    if (!d->n_by && !value_is_missing(&d->lower) && !d->first) { // explicit bounds are filled even without any input
       const bson_t *nothing = DOC_VIEW(empty, sizeof empty);
       if (!partition_of(s, d, nothing, &d->lower, err)) return false;
     }

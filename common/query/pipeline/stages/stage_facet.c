@@ -1,7 +1,8 @@
-// $facet: several pipelines over the same documents, their results as arrays of one document.
+// Implements $facet, which runs several pipelines over the same documents and returns their results as the arrays of
+// one document.
 //
-// Split over shards, $_internalFacetParts gives the results of its pipelines one by one, each as {number: result}, and
-// $_internalFacetMerge hands each of its pipelines those of its number.
+// If the stage is split, each shard runs $_internalFacetParts, which returns each result of its pipelines as {number:
+// result}. On the router, $_internalFacetMerge passes each result to the pipeline with that number.
 #include <string.h>
 
 #include "common/bson/doc_array.h"
@@ -16,7 +17,7 @@ struct facet_stage {
   struct columns *kept;
   struct column *docs;      // all input documents; NULL: not read yet
   struct column *described; // their metadata; NULL: none is asked for
-  size_t at;                // of the facet that reads them
+  size_t at;                // the position in `docs` of the facet that is running
   const struct facet *reading;
   bool merging;
   bson_t current;

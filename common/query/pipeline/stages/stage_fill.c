@@ -1,4 +1,4 @@
-// $fill: stands for a $setWindowFields with $locf and $linearFill, and an $addFields with $ifNull.
+// Implements $fill, which expands to a $setWindowFields with $locf and $linearFill, and an $addFields with $ifNull.
 #include <string.h>
 
 #include "common/bson/path.h"
@@ -83,7 +83,7 @@ static bool take_output(struct stage_parser *p, struct fill *f, const char *path
   return true;
 }
 
-// {f0: "$a", f1: "$b.c"}
+// Appends the expression for partitionByFields, such as {f0: "$a", f1: "$b.c"}.
 static bool partition(struct stage_parser *p, const struct fill *f, bson_t *to) {
   size_t n = 0;
   if (!value_is_missing(&f->by)) doc_append_value(to, "partitionBy", &f->by);

@@ -1,4 +1,5 @@
-// $geoNear: the caller reads the documents by their distance (pipeline_near_filter()); the stage writes it into them.
+// Implements $geoNear. The caller reads the documents in order of distance (pipeline_near_filter()), and the stage adds
+// the distance to each.
 #include <string.h>
 
 #include "common/bson/edit.h"
@@ -17,7 +18,7 @@ struct geo_near {
   double multiplier;
   const bson_value_t *min, *max; // NULL = none
   const bson_t *query;
-  struct near measured; // path NULL: the filter was not asked for
+  struct near measured; // its path is NULL until the caller has asked for the filter
   const struct sort *sort;
 };
 

@@ -182,7 +182,7 @@ static const bson_t *join_two(struct arena *a, const char *operator, const bson_
   return both;
 }
 
-// Null leads to no document that lacks the field.
+// Returns the filter for the values. Here null matches only an explicit null, and not a missing field.
 static const bson_t *filter_for(const struct search *x, const struct bson_array *values, bool with_null,
                                 struct error *err) {
   const bson_t *filter = join_filter(x->arena, x->g->connect_to, values->bson, err);
@@ -209,7 +209,7 @@ static bool begin_edges(struct graph_lookup *g, struct wanted *w) {
   return true;
 }
 
-struct offer { // of a query's result to the values of that query
+struct offer { // offers one result of a query to the values that the query looks for
   struct search *search;
   const struct vertex *vertex;
 };

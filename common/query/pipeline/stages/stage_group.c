@@ -1,9 +1,9 @@
-// $group: one document for each value of _id, in the order in which the values first came, unless the command has
-// an ORDER_SEED_VARIABLE.
+// Implements $group, which returns one document for each value of _id. The groups are in the order of their first
+// documents, unless the command has an ORDER_SEED_VARIABLE.
 //
-// Split over shards, the shards run it with {$willBeMerged: true} and give partial values of the accumulators; the
-// router groups these by their _id with {$doingMerge: true}. Groups that fill the memory go to disk in the same form,
-// as a run sorted by _id; then they come out in that order.
+// If the stage is split, the shards run it with {$willBeMerged: true} and return the partial values of the
+// accumulators. The router groups these by _id with {$doingMerge: true}. If the groups exceed the memory limit, they
+// are spilled to disk in the same partial form, as a run that is sorted by _id. The results then have that order.
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,8 +46,9 @@ struct script_batch {
   struct arena *held; // the arguments
   size_t bytes;
   bson_value_t arguments[BATCH_CALLS];
-  struct accumulator *accumulators[BATCH_CALLS]; // that take the results
-  size_t n, answered; // the calls that wait, and those of the last answer, which are few if the script is slow
+  struct accumulator *accumulators[BATCH_CALLS]; // the accumulators that receive the results
+  // `n` counts the waiting calls. `answered` counts the results in the last reply, which has few if the script is slow.
+  size_t n, answered;
 };
 
 struct group_stage {
@@ -58,15 +59,15 @@ struct group_stage {
   uint64_t order_seed;               // 0 = the orders are not varied
   const struct field_subset *subset; // see plan_subset(); NULL = all expressions read the document itself
   struct script_batch *batch;        // NULL = none
-  // Running.
+  // The state during execution.
   struct arena *held; // the groups in memory
   struct key_table by_key;
   struct group **groups; // malloc'd
   size_t n, cap, given;
-  struct runs *runs;               // NULL: none are on disk
-  const struct tape_record *ahead; // the next of those
-  struct buf key;                  // of the document at hand
-  size_t bytes;                    // that the groups have besides `held`
+  struct runs *runs;               // the spilled groups; NULL if there are none
+  const struct tape_record *ahead; // the next record of `runs`
+  struct buf key;                  // the key of the current document
+  size_t bytes;                    // the memory that the groups use outside `held`
   bool collected;
   bool has_one_group; // the _id is a constant
   // Finds a group by the bytes of its _id, which saves encoding a key. It is NULL for the first documents.
@@ -77,7 +78,7 @@ struct group_stage {
 
 // --- parsing ---
 
-// {_id: {a: 1}} would be a choice of fields.
+// Rejects an _id such as {a: 1}, which looks like an inclusion projection.
 static bool check_id(struct stage_parser *p, const bson_value_t *id) {
   if (!value_is_doc(id)) return true;
   for (bson_iter_t it = value_elements(id); bson_iter_next(&it);) {
@@ -105,7 +106,8 @@ static void free_groups(void *arg) {
   buf_free(&g->key);
 }
 
-// A key of one field, {a: '$x'}, is null where that is missing, as '$x' by itself is; of several it is left out.
+// Parses the _id. If it has a single field, as in {a: '$x'}, a missing value becomes null, as it does for '$x' alone.
+// If it has several fields, a missing one is omitted.
 static struct expression *parse_id(struct stage_parser *p, const bson_value_t *spec) {
   bson_iter_t field, more;
   bool one =
@@ -236,7 +238,7 @@ static bson_value_t displaced_set(struct arena *a, const bson_value_t *set, uint
   return value_array(out.bson);
 }
 
-// Its document, in the stage's scratch; NULL: err is set.
+// Returns the group's document, allocated from the stage's scratch arena. Returns NULL after setting err.
 static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct group *group, bool partial,
                                   struct error *err) {
   arena_reset(s->scratch);
@@ -259,7 +261,8 @@ static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct
 static bool evaluate_id(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id,
                         struct error *err) {
   if (!expression_eval(by, s->scratch, doc, id, err)) {
-    if (err && err->code == 40066) err->code = 7158303; // a $switch without a match, which is what $bucket makes
+    // $bucket expands to a $switch, which has this code in a $group if no branch matches.
+    if (err && err->code == 40066) err->code = 7158303;
     return false;
   }
   if (value_is_missing(id)) *id = value_null();
@@ -405,7 +408,7 @@ static bool write_run(struct stage *s, struct group_stage *g, struct error *err)
   return true;
 }
 
-// Joins the parts that the next group has in the runs; NULL: err is set.
+// Reads the next group from the runs, and merges its partial values. Returns NULL after setting err.
 static struct group *read_group(struct stage *s, struct group_stage *g, struct error *err) {
   struct group *group = NULL;
   arena_reset(g->held);
@@ -413,7 +416,7 @@ static struct group *read_group(struct stage *s, struct group_stage *g, struct e
     bson_iter_t it;
     size_t bytes = 0;
     (void)bson_iter_init_from_data(&it, g->ahead->value.data, g->ahead->value.len);
-    (void)bson_iter_next(&it); // _id
+    (void)bson_iter_next(&it); // skips the _id
     if (!group) group = group_new(s, g, bson_iter_value(&it), g->ahead->key, err);
     if (!group) return NULL;
     for (struct accumulator *a = group->accumulators; bson_iter_next(&it); a++) {

@@ -1,9 +1,9 @@
-// {$_internalGroupEnds: {by: expression, last: bool}}: a shard's part of a $sort with a $group behind it that asks only
-// for $first and $last. Of each group it lets the first document through, and the last if that is wanted, in their
-// order: the router merges and groups these as it would all. With the further option `onlyLast`, the shard's query may
-// omit the first document (group_order.h).
+// Implements {$_internalGroupEnds: {by: expression, last: bool}}. It is a shard's part of a $sort that is followed by a
+// $group with only $first and $last. It passes on the first document of each group, and the last one if `last` is set,
+// in their input order. The router merges and groups these documents as it would all of them. With the further option
+// `onlyLast`, the shard's query may omit the first document (group_order.h).
 //
-// Letting more through is never wrong. So it works in rounds of bounded memory, each of which begins anew.
+// Passing on more documents is always correct, so the stage works in independent rounds with bounded memory.
 #include "common/base/map.h"
 #include "common/base/tunables.h"
 #include "common/bson/key.h"
@@ -32,7 +32,7 @@ static bool parse_ends(struct stage_parser *p, struct stage *s, bool *added) {
   return g->by != NULL;
 }
 
-// latest: by group, its document that was kept last.
+// `latest` maps each group to the document that was last kept for it.
 static bool read_round(struct stage *s, struct group_ends *g, struct map *latest, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   struct group_end **tail = &g->to_give;

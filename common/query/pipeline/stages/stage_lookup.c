@@ -1,4 +1,5 @@
-// $lookup: an array of what another collection has for each document, by equal fields, by a pipeline, or by both.
+// Implements $lookup, which adds to each document an array of matching documents from another collection. It matches by
+// equal fields, by a pipeline, or by both.
 #include <string.h>
 
 #include "common/base/cache_memory.h"
@@ -13,7 +14,7 @@
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 
-// What one document's results may take together; the documents of a reply have a limit of their own.
+// Limits the total size of one document's results. The documents of a reply have a separate limit.
 enum { RESULT_MAX_BYTES = 100 * 1024 * 1024 };
 
 struct let_variable {
@@ -26,31 +27,31 @@ struct kept {
   struct cache_memory *memory;
   const bson_t **docs;
   size_t n, cap, bytes;
-  const bson_t *array; // of all of them, in the arena; NULL until it is needed, or if they are large
-  bool whole;          // all of them are here
-  bool refused;        // they are too many to be kept, or not the same
+  const bson_t *array; // an array of all results, in the arena; NULL until it is needed, or if they are large
+  bool whole;          // all results have been stored
+  bool refused;        // the results are not kept, because they are too many or can differ
 };
 
 struct lookup {
   const char *from;                 // NULL: the pipeline makes its own documents
-  const char *as, *local, *foreign; // local, foreign NULL: by the pipeline alone
-  const bson_t *stages;             // NULL: by the fields alone
+  const char *as, *local, *foreign; // `local` and `foreign` are NULL if only the pipeline joins
+  const bson_t *stages;             // NULL if only the fields join
   struct let_variable *let;
   size_t n_let;
-  // An $unwind of the results right behind: its documents are given one by one and need no array.
+  // The stage has absorbed an $unwind of its results, so it returns them one by one and builds no array.
   bool unwinds, preserve;
   const char *index_path;
   struct splice *splice; // NULL until the stage runs
 
-  struct join *join;  // by the fields, in batches
-  struct arena *held; // else: the document at hand, its pipeline
+  struct join *join;  // joins by the fields, in batches
+  struct arena *held; // without `join`, holds the current document and its pipeline
   struct foreign_read *read;
   struct kept kept;
   size_t next_kept;
   struct lookup_prefix *prefix; // NULL if no stage can be constant, or if all are
   struct pipeline *rest;        // in `held`; replaces `read` if the results of the prefix are cached
 
-  const bson_t *doc; // whose results are being given, NULL = none
+  const bson_t *doc; // the document whose results are being returned, or NULL
   int64_t given;
 };
 
@@ -97,7 +98,7 @@ static bool take_option(struct stage_parser *p, struct lookup *l, const char *na
   const char *text = NULL;
   if (!string_option(p, name, v, &text)) return false;
   if (!to) return error_set(p->err, ERR_FailedToParse, "unknown argument to $lookup: %s", name);
-  if (!*text) return true; // as if it was not there
+  if (!*text) return true; // an empty string counts as absent
   *to = text;
   return stage_check_path(v, p->err);
 }
@@ -175,14 +176,14 @@ void stage_lookup_restrict(struct stage *s, const bson_t *filter) {
 
 // --- running a pipeline for a document ---
 
-// The variables that the pipeline sees: its own, and those of the pipeline that it stands in.
+// Evaluates the variables that the sub-pipeline sees. They are its own and those of the enclosing pipeline.
 static bool evaluate_let(const struct stage *s, const struct lookup *l, const bson_t **values, struct error *err) {
   const bson_t *outer = stage_let(s);
   bson_t *let = arena_bson(l->held);
   for (size_t i = 0; i < l->n_let; i++) {
     bson_value_t v;
     if (!expression_eval(l->let[i].value, l->held, l->doc, &v, err)) return false;
-    if (value_is_missing(&v)) v.value_type = BSON_TYPE_UNDEFINED; // as let_evaluate() has it
+    if (value_is_missing(&v)) v.value_type = BSON_TYPE_UNDEFINED; // let_evaluate() does the same
     doc_append_value(let, l->let[i].name, &v);
   }
   for (bson_iter_t it = doc_iter(outer); bson_iter_next(&it);) {
@@ -193,7 +194,7 @@ static bool evaluate_let(const struct stage *s, const struct lookup *l, const bs
   return true;
 }
 
-// The pipeline over the documents that the fields join with this one.
+// Returns the pipeline for the current document, with a $match on the join fields if there are any.
 static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   if (!l->local) return l->stages;
   const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local), err);
@@ -202,7 +203,8 @@ static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   bson_iter_t it;
   bool more = bson_iter_init(&it, l->stages), matched = false;
   for (more = more && bson_iter_next(&it); more || !matched;) {
-    if (!matched && (stages.n > 0 || l->from)) { // behind a stage that makes the documents
+    // Without `from`, the first stage produces the documents, so the $match must follow it.
+    if (!matched && (stages.n > 0 || l->from)) {
       bson_t *stage = BSON_ARRAY_BEGIN_DOC(&stages);
       bson_append_document(stage, "$match", -1, filter);
       bson_array_end_doc(&stages, stage);
@@ -254,14 +256,15 @@ static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t *
     keep(&l->kept, *result);
   } else if (!l->kept.refused) {
     l->kept.whole = true;
-    l->next_kept = l->kept.n; // of this document all were given
+    l->next_kept = l->kept.n; // the current document has already received all results
   }
   return true;
 }
 
 // --- the stage ---
 
-// A $match and a $limit need no read for each document. A batch filters more documents, so the filter must be unable to fail.
+// Uses a batched join if the pipeline has only a $match and a $limit, which need no query for each document. A batch
+// applies the filter to more documents, so the filter must be unable to fail.
 static void join_if_simple(struct stage *s, struct lookup *l) {
   struct rewrite r = {s->pipeline->arena, s->pipeline->vars};
   bson_value_t filter;
@@ -299,7 +302,7 @@ static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, 
       return true;
     }
     if (l->given || !l->preserve) continue;
-    // A separate $lookup would create the parents.
+    // Create the parents of the path, as the $lookup would if it had not absorbed the $unwind.
     if (strchr(l->as, '.')) l->doc = doc_with_path(s->scratch, l->doc, l->as, &null);
     *doc = doc_with_path(s->scratch, l->doc, l->as, &missing);
     if (l->index_path) *doc = doc_with_path(s->scratch, *doc, l->index_path, &null);

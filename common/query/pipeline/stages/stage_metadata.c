@@ -1,5 +1,6 @@
-// Metadata on their way from one pipeline to another, as from shards to a router: one stage writes them into the
-// documents, one takes them out again. Their argument tells the kinds, as metadata_asked() does.
+// The stages that transfer metadata from one pipeline to another, such as from the shards to a router. One stage writes
+// the metadata into the documents, and the other extracts them again. Their argument selects the kinds, with the bits
+// of metadata_asked().
 #include "common/query/pipeline/pipeline_internal.h"
 
 static void mark_kinds(const struct stage *s, bool *marks) {

@@ -1,11 +1,12 @@
-// $redact: an expression says of a document, and of those within it, whether it is kept, left out or looked into.
+// Implements $redact, whose expression decides for a document and for each embedded document whether to keep it, prune
+// it or descend into it.
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/elements.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/variables.h"
 
-// What $$DESCEND, $$PRUNE and $$KEEP are: texts, as in MongoDB, that the expression has to return one of.
+// The values of $$DESCEND, $$PRUNE and $$KEEP, which are strings as in MongoDB. The expression must return one of them.
 static const char *const ANSWERS[][2] = {{"DESCEND", "descend"}, {"PRUNE", "prune"}, {"KEEP", "keep"}};
 
 static bool parse_redact(struct stage_parser *p, struct stage *s, bool *added) {
@@ -77,7 +78,7 @@ static bool redact_elements(const struct redaction *r, const bson_value_t *v, bs
   return true;
 }
 
-// *out missing: nothing is left. Recurses as deep as documents nest.
+// Sets *out to a missing value if nothing remains. The recursion is bounded by the document's nesting depth.
 static bool redact(const struct redaction *r, const bson_value_t *v, bson_value_t *out) {
   if (value_is_array(v)) return redact_elements(r, v, out);
   const bson_t *doc = arena_bson_view(r->scratch, v->value.v_doc.data, v->value.v_doc.data_len);

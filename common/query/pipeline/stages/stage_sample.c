@@ -1,4 +1,5 @@
-// $sample: a random choice of documents. Each draws a lot, and those with the least are given, in that order.
+// Implements $sample. Each document gets a random sort key (a lot), and the documents with the smallest keys are
+// returned in that order.
 #include <endian.h>
 
 #include "common/base/clock.h"

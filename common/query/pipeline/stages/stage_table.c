@@ -1,4 +1,4 @@
-// Every stage there is.
+// The list of all tables of stages.
 #include <string.h>
 
 #include "common/query/pipeline/pipeline_internal.h"

@@ -1,4 +1,4 @@
-// $unionWith: the stage before, then what another collection gives.
+// Implements $unionWith, which returns its input, followed by the results from another collection.
 #include "common/bson/doc_array.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/type_names.h"
@@ -6,7 +6,7 @@
 struct union_with {
   const char *collection; // NULL: the pipeline makes its own documents
   const bson_t *stages;
-  const bson_t *projection; // of the fields that later stages need; NULL = all
+  const bson_t *projection; // selects the fields that later stages need; NULL = all
   bool source_ended, ended;
   struct foreign_read *read;
 };

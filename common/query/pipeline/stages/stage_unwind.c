@@ -9,10 +9,10 @@
 #include "common/query/pipeline/pipeline_internal.h"
 
 struct unwind {
-  const char *path, *index_path; // index_path NULL: not wanted
-  bool preserve;                 // a document without elements is given once
+  const char *path, *index_path; // `index_path` is NULL without includeArrayIndex
+  bool preserve;                 // a document without elements is returned once
   struct splice *splice;         // NULL until the stage runs
-  struct elements at;            // in the array of the last pulled document
+  struct elements at;            // the position in the array of the last pulled document
 };
 
 static bool take_path(struct stage_parser *p, struct unwind *u, const bson_value_t *v) {

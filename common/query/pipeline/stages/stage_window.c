@@ -1,5 +1,6 @@
-// $setWindowFields: a $sort by the partition and by sortBy, and a stage that computes the new fields a partition at a
-// time. What is partitioned by is a field of its own meanwhile, unless it is a field of the document.
+// Implements $setWindowFields. It expands to a $sort by the partition and by sortBy, and a stage that computes the new
+// fields for one partition at a time. Unless partitionBy is a field of the document, its value is stored in a temporary
+// field.
 #include <string.h>
 
 #include "common/base/tunables.h"
@@ -18,7 +19,7 @@
 struct output {
   const char *path;
   struct window_field field;
-  struct column *results; // of the partition
+  struct column *results; // the results for the current partition
 };
 
 struct window_stage {
@@ -26,15 +27,16 @@ struct window_stage {
   const bson_t *sort;    // NULL: none
   struct output *outputs;
   size_t n_outputs;
-  const struct field_subset *names; // of the outputs; NULL if they are many, or if a path has a dot
-  struct transform *set, *clean;    // the results into their places, and away from where they come
-  // Running.
+  const struct field_subset *names; // the names of the outputs; NULL if they are many, or if a path has a dot
+  // `set` copies the results from temporary fields to their paths, and `clean` removes the temporary fields.
+  struct transform *set, *clean;
+  // The state during execution.
   struct window_rows rows;
   size_t at;
   struct arena *next_arena;
   const bson_t *next; // the first document of the next partition
   const bson_t *next_metadata;
-  bson_value_t key; // of the partition; in next_arena, then in that of the rows
+  bson_value_t key; // the partition's key; it is in next_arena at first, and then in the arena of the rows
   bool ended;
 };
 
@@ -156,7 +158,7 @@ static bool parse_computing(struct stage_parser *p, struct stage *s, bool *added
   return true;
 }
 
-// A path that sorts as the expression does.
+// Returns true if the expression is a field path, by which a $sort can sort directly.
 static bool is_field(const bson_value_t *v) {
   return value_is_string(v) && v->value.v_utf8.str[0] == '$' && v->value.v_utf8.str[1] != '$';
 }
@@ -206,7 +208,7 @@ static bool parse_window(struct stage_parser *p, struct stage *s, bool *added) {
 
 // --- running ---
 
-// The next document into next_arena, and what it is partitioned by.
+// Reads the next document into next_arena, and sets *key to its partition key.
 static bool look_ahead(struct stage *s, struct window_stage *w, bson_value_t *key, struct error *err) {
   const bson_t *doc;
   if (!stage_pull(s, &doc, err)) return false;

@@ -1,4 +1,4 @@
-// $merge and $out: their arguments. Writing is the caller's.
+// Parses the arguments of $merge and $out. The pipeline's caller performs the writes.
 #include <string.h>
 
 #include "common/query/pipeline/stages/foreign.h"
@@ -20,7 +20,7 @@ static bool wrong_type(struct stage_parser *p, const char *field, const bson_val
 
 // --- the target ---
 
-// {db, coll}
+// Parses a target of the form {db, coll}.
 static bool take_names(struct stage_parser *p, const char *stage, const bson_value_t *v, struct writing_stage *w) {
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it), **to = strcmp(name, "db") == 0     ? &w->db
@@ -72,7 +72,7 @@ static bool take_on(struct stage_parser *p, struct writing_stage *w, const bson_
   return w->n_on || error_set(p->err, 51187, "If explicitly specifying $merge 'on', must include at least one field");
 }
 
-// *chosen: the place of the text in `names`, which ends with NULL.
+// Sets *chosen to the index of the string in `names`, which ends with NULL.
 static bool take_mode(struct stage_parser *p, const char *field, const bson_value_t *v, const char *const *names,
                       unsigned *chosen) {
   for (*chosen = 0; names[*chosen]; (*chosen)++) {
@@ -129,7 +129,7 @@ static bool take_let(struct stage_parser *p, struct writing_stage *w, const bson
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "new") == 0) {
-      if (value_equals_text(bson_iter_value(&it), "$$ROOT")) continue; // as it is anyway
+      if (value_equals_text(bson_iter_value(&it), "$$ROOT")) continue; // this is the default of `new`
       return error_set(p->err, 51273,
                        "'let' may not define a value for the reserved 'new' variable other than '$$ROOT'");
     }
@@ -140,7 +140,7 @@ static bool take_let(struct stage_parser *p, struct writing_stage *w, const bson
   return true;
 }
 
-// The update has to be one: its stages, with the variables that they will see.
+// Validates the update pipeline of whenMatched by parsing its stages with the variables that they will see.
 static bool check_update(struct stage_parser *p, const struct writing_stage *w) {
   bson_t *names = arena_bson(p->arena);
   bson_append_null(names, "new", -1);
@@ -246,7 +246,7 @@ static bool parse_out(struct stage_parser *p, struct stage *s, bool *added) {
   return check_target(p, "$out", w);
 }
 
-// --- for whoever writes ---
+// --- for the code that performs the writes ---
 
 const struct writing_stage *pipeline_writes(const struct pipeline *p) {
   return p->n > 0 && p->stages[p->n - 1]->type->writes ? p->stages[p->n - 1]->state : NULL;
@@ -258,7 +258,7 @@ bool writing_variables(const struct writing_stage *w, struct arena *scratch, con
   doc_append_value(to, "new", &v);
   for (size_t i = 0; i < w->n_let; i++) {
     if (!expression_eval(w->let[i].value, scratch, doc, &v, err)) return false;
-    // One without a value is not there, and the update that uses it fails: so it is in MongoDB.
+    // As in MongoDB, a variable whose value is missing is omitted, and an update that uses it fails.
     if (!value_is_missing(&v)) doc_append_value(to, w->let[i].name, &v);
   }
   return true;

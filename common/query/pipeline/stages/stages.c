@@ -1,4 +1,4 @@
-// The plain stages: $match, $sort, $limit, $skip, and those that make one document of each.
+// The simple stages: $match, $sort, $limit, $skip, and the stages that transform each document.
 #include <string.h>
 
 #include "common/bson/edit.h"

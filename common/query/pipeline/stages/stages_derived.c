@@ -1,4 +1,4 @@
-// Stages that stand for others: $count, $sortByCount, $bucket.
+// Stages that expand to other stages: $count, $sortByCount and $bucket.
 #include <string.h>
 
 #include "common/bson/compare.h"

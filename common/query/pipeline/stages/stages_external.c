@@ -1,5 +1,5 @@
-// Stages whose work is the caller's: those that produce documents themselves ($collStats...), for which the caller's
-// source stands; $documents; the lists of sessions; and the stages that are refused by name.
+// Stages that the caller executes, such as $collStats, whose documents come from the caller's source. This file also
+// has $documents, the stages that list sessions, and the unsupported stages.
 #include <string.h>
 
 #include "common/query/match/match.h"
@@ -53,7 +53,7 @@ static bool next_documents(struct stage *s, const bson_t **doc, struct error *er
   return true;
 }
 
-// --- $listSessions, $listLocalSessions: of the caller's documents, those of the users that are named ---
+// --- $listSessions, $listLocalSessions: filter the caller's documents by the named users ---
 
 static bool has_type(struct stage_parser *p, const char *path, const bson_iter_t *it, bson_type_t type) {
   return bson_iter_type(it) == type ||
@@ -65,7 +65,7 @@ static bool unknown_field(struct stage_parser *p, const char *path, const bson_i
   return error_set(p->err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", path, bson_iter_key(it));
 }
 
-// "user@db" of {user, db}, as the sessions have it; null for the two empty names, which stand for nobody.
+// Appends {user, db} in the form "user@db" that the sessions use. Two empty names mean no user, and give null.
 static bool add_user(struct stage_parser *p, const char *path, const bson_iter_t *element, bson_t *names) {
   const char *user = NULL, *db = NULL;
   if (!has_type(p, path, element, BSON_TYPE_DOCUMENT)) return false;
@@ -82,7 +82,7 @@ static bool add_user(struct stage_parser *p, const char *path, const bson_iter_t
   return BSON_APPEND_UTF8(names, bson_iter_key(element), arena_printf(p->arena, "%s@%s", user, db));
 }
 
-// That a user sees only their own without `allUsers` is seen to where users are known (common/auth).
+// Access control (common/auth) ensures that users see only their own sessions without `allUsers`.
 static bool parse_sessions(struct stage_parser *p, struct stage *s, bool *added) {
   const char *name = s->type->name, *path = arena_printf(p->arena, "%s.users", name);
   struct budget *budget = p->vars ? variables_budget(p->vars) : NULL;
@@ -116,7 +116,7 @@ static bool next_session(struct stage *s, const bson_t **doc, struct error *err)
   return false;
 }
 
-// --- $collStats, $indexStats: only their arguments are looked at here ---
+// --- $collStats, $indexStats: only their arguments are checked here ---
 
 static bool parse_coll_stats(struct stage_parser *p, struct stage *s, bool *added) {
   static const char *const known[] = {"latencyStats", "storageStats", "count", "queryExecStats"};
@@ -170,7 +170,7 @@ static bool parse_plan_cache_stats(struct stage_parser *p, struct stage *s, bool
   return true;
 }
 
-// With the code of a MongoDB that has no search server, by which programs find that out.
+// Fails with the code of a MongoDB server without Atlas Search, because programs detect the feature by that code.
 static bool refuse_search(struct stage_parser *p, struct stage *s, bool *added) {
   return error_set(p->err, ERR_SearchNotEnabled, "%s is not supported: it needs MongoDB Atlas", s->type->name);
 }
@@ -186,7 +186,8 @@ const struct stage_type STAGES_EXTERNAL[] = {
     {"$indexStats", parse_index_stats, .initial = true},
     {"$planCacheStats", parse_plan_cache_stats, .initial = true},
     {"$changeStream", .initial = true, .on_router = true},
-    {"$changeStreamSplitLargeEvent", parse_split, .placement = PLACE_MERGER}, // whoever gives the events out does it
+    // The code that returns the events to the client performs the split.
+    {"$changeStreamSplitLargeEvent", parse_split, .placement = PLACE_MERGER},
     {"$listSampledQueries", .initial = true, .on_router = true},
     {"$listSearchIndexes", refuse_search},
     {"$queryStats", .initial = true, .on_router = true},

@@ -1,9 +1,10 @@
 // Accumulators over windows.
 //
-// A window that begins with its partition only grows: one accumulator takes in what comes. One that slides is computed
-// anew for each document while it is short. For longer ones the results of everything from each document up to a
-// middle are kept, and joined with what has come behind the middle: each document is taken in twice, however long the
-// window is. That needs results that are small and do not depend on the order.
+// A window that begins at the start of its partition only grows, so a single accumulator receives each new row. A short
+// sliding window is recomputed for each document. A longer one is divided at a middle row. The partial results from
+// each earlier row up to the middle are stored, and merged with the rows after the middle. Each document is then added
+// twice, however long the window is. This requires partial results that are small and independent of the order.
+//
 // The other accumulators read only the rows that determine their result, which are at one end of the window or are
 // selected by sorted_window.h.
 #include <string.h>
@@ -20,13 +21,15 @@ struct sliding {
   const struct accumulator_call *call;
   struct column *inputs, *out;
   struct window_ranges ranges;
-  struct arena *block;   // of the accumulators that last longer than a row
-  struct arena *scratch; // of a row
-  struct column *before; // its last value is the result of start to the middle, the one before that of start + 1...
+  struct arena *block;   // holds the accumulators that outlive a row
+  struct arena *scratch; // is used for one row
+  // A stack of partial results. The last one covers the rows from `start` to the middle, the one before it those from
+  // start + 1, and so on.
+  struct column *before;
   size_t start, middle, end;
-  struct accumulator behind;                  // of middle to end
+  struct accumulator behind;                  // covers the rows from the middle to the end
   struct sorted_window *sorted;               // NULL if the rows are not kept in order
-  enum { WHOLE, FIRST_ROWS, LAST_ROWS } part; // of the window that determines the result
+  enum { WHOLE, FIRST_ROWS, LAST_ROWS } part; // the part of the window that determines the result
   struct error *err;
 };
 
@@ -36,7 +39,7 @@ bool window_parse_accumulator(struct window_parser *p, const bson_value_t *arg, 
   if (strcmp(p->name, "$count") == 0 && !(value_is_doc(arg) && arg->value.v_doc.data_len == 5)) {
     return error_set(s->err, ERR_FailedToParse, "$count only accepts an empty object as input");
   }
-  if (value_is_array(arg)) { // here it is an expression like others
+  if (value_is_array(arg)) { // Unlike $group, a window accepts an array as an ordinary expression.
     bson_t *whole = arena_bson(s->arena), lists;
     bson_append_array_begin(whole, "$concatArrays", -1, &lists);
     doc_append_value(&lists, "0", arg);

@@ -1,4 +1,4 @@
-// The bounds of windows: so many documents, or what lies within a distance of the value that is sorted by.
+// The bounds of windows, which are a number of documents or a distance from the current sort value.
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -12,7 +12,7 @@ static bool bad(struct window_parser *p, const char *text) {
   return error_set(p->stage->err, ERR_FailedToParse, "%s", text);
 }
 
-// {$add: ["$v", offset]} or {$dateAdd: {startDate: "$v", unit, amount: offset}}
+// Builds {$add: ["$v", offset]} or {$dateAdd: {startDate: "$v", unit, amount: offset}}.
 struct expression *window_parse_offset(struct stage_parser *s, const bson_value_t *offset, const bson_value_t *unit) {
   bson_t *spec = arena_bson(s->arena), args;
   if (value_is_missing(unit)) {
@@ -149,7 +149,7 @@ struct column *window_sorted_by(const struct window_rows *rows, bson_value_t oth
   return out;
 }
 
-// i + offset, kept within 0..n.
+// Returns i + offset, clamped to the range from 0 to n.
 static size_t shifted(size_t i, int64_t offset, size_t n) {
   if (offset < 0) return (uint64_t)-(offset + 1) >= i ? 0 : i - (size_t)-offset;
   return (uint64_t)offset >= n - i ? n : i + (size_t)offset;
@@ -180,10 +180,10 @@ static bool edge_at(const struct window_bound *b, const bson_value_t *key, struc
                     struct error *err) {
   arena_reset(scratch);
   bson_t *doc = doc_of_value(scratch, "v", key);
-  return expression_eval(b->edge, scratch, doc, out, err); // a number or a date points nowhere
+  return expression_eval(b->edge, scratch, doc, out, err); // a number or a date does not point into `scratch`
 }
 
-// The first row from `at` on whose key is not below the edge, or (beyond) is above it.
+// Returns the first row from `at` on whose key is at least the edge. With `beyond`, the key must be above the edge.
 static size_t pass_edge(struct column *keys, size_t at, const bson_value_t *edge, bool beyond) {
   for (; at < column_length(keys); at++) {
     bson_value_t key = column_at(keys, at);

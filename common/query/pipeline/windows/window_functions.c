@@ -1,4 +1,5 @@
-// Window functions that are no accumulators: positions, $shift, filling up, and those of pairs of numbers.
+// The window functions that are not accumulators: ranks, $shift, the functions that fill gaps, and those of pairs of
+// numbers.
 #include <math.h>
 #include <string.h>
 
@@ -10,7 +11,7 @@
 
 enum { ERR_NEEDS_ONE_KEY = 605001 };
 
-// `why` says %s for the function's name.
+// `why` is a format whose %s receives the function's name.
 #define refuse(p, why) error_set((p)->stage->err, ERR_FailedToParse, why, (p)->name)
 
 static bool parse_input(struct window_parser *p, const bson_value_t *v, struct window_field *f) {
@@ -45,7 +46,7 @@ static bool run_document_number(const struct window_rows *rows, const struct win
 }
 
 static bool run_ranks(const struct window_rows *rows, bool dense, struct column *out, struct error *err) {
-  struct buf keys[2] = {{0}, {0}}; // of this row and of the one before
+  struct buf keys[2] = {{0}, {0}}; // the sort keys of this row and of the previous one
   int64_t rank = 0;
   bool ok = true;
   for (size_t i = 0; i < rows->n && ok; i++) {
@@ -187,7 +188,7 @@ static bool run_linear_fill(const struct window_rows *rows, const struct window_
   struct column *in = window_evaluate(rows, f->input, value_null(), err);
   struct column *places = window_sorted_by(rows, value_null());
   if (!in || !places) return false;
-  bson_value_t x0 = value_missing(), y0 = x0; // of the last row that has a value
+  bson_value_t x0 = value_missing(), y0 = x0; // the last row that has a value
   for (size_t i = 0; i < rows->n; i++) {
     bson_value_t x1 = column_at(places, i), y1 = column_at(in, i);
     if (!check_point(places, i, &y1, err)) return false;
@@ -242,7 +243,7 @@ static bool parse_moving_average(struct window_parser *p, const bson_value_t *ar
   return (fields == 2 && f->input && value_is_number(&f->alpha)) || bad_average(p);
 }
 
-// In decimals, as MongoDB; what comes out is a double until a decimal was among the numbers.
+// Computes in decimals, as MongoDB does. The results are doubles until an input is a decimal.
 static bool run_moving_average(const struct window_rows *rows, const struct window_field *f, struct column *out,
                                struct error *err) {
   struct column *in = window_evaluate(rows, f->input, value_null(), err);
@@ -265,7 +266,7 @@ static bool run_moving_average(const struct window_rows *rows, const struct wind
 
 // --- $covariancePop, $covarianceSamp: [x, y] ---
 
-// Means and the sum of products of distances from them, by Welford's algorithm; a sliding window takes pairs out again.
+// The means and the sum of the products of the deviations, by Welford's algorithm. A sliding window also removes pairs.
 struct pairs {
   int64_t n, decimals;
   double mean_x, mean_y, products;
@@ -355,7 +356,7 @@ static bool run_covariance_samp(const struct window_rows *rows, const struct win
   return run_covariance(rows, f, true, out, err);
 }
 
-// --- $derivative, $integral: {input, unit}, over what is sorted by ---
+// --- $derivative, $integral: {input, unit}, with the sort value as x ---
 
 static bool parse_unit(struct window_parser *p, const bson_value_t *v, struct window_field *f) {
   static const struct {
@@ -387,7 +388,7 @@ static bool parse_calculus(struct window_parser *p, const bson_value_t *arg, str
   return p->has_window || strcmp(p->name, "$derivative") != 0 || refuse(p, "%s requires explicit window bounds");
 }
 
-// Whether all rows are sorted by what the unit asks for.
+// Checks that each row's sort value is a date if there is a unit, and a number otherwise.
 static bool check_places(const struct window_rows *rows, const struct window_field *f, const char *name,
                          struct column *places, struct error *err) {
   for (size_t i = 0; i < rows->n; i++) {
@@ -402,7 +403,7 @@ static bool check_places(const struct window_rows *rows, const struct window_fie
   return true;
 }
 
-// (a - b), as a decimal when one of them is one.
+// Returns a - b, which is a decimal if either operand is.
 static bson_value_t minus(const bson_value_t *a, const bson_value_t *b) {
   int64_t x, y, difference;
   if (is_decimal(a) || is_decimal(b)) return value_decimal(decimal_subtract(decimal_of(a), decimal_of(b)));
@@ -418,7 +419,7 @@ static bson_value_t quotient(const bson_value_t *a, const bson_value_t *b) {
   return value_real(value_double(a) / value_double(b));
 }
 
-// What lies between two places, in units.
+// Returns the distance between two sort values, in the function's unit.
 static bson_value_t distance(const struct window_field *f, bson_value_t from, bson_value_t to) {
   bson_value_t a = place(&from), b = place(&to), run = minus(&b, &a), unit = value_int64(f->unit_ms);
   return f->unit_ms ? quotient(&run, &unit) : run;
@@ -458,8 +459,8 @@ static bool run_derivative(const struct window_rows *rows, const struct window_f
 struct area {
   size_t row;
   long double plain;
-  bson_decimal128_t exact; // of a curve with decimals
-  size_t decimals;         // how many rows before it have one
+  bson_decimal128_t exact; // used if the curve has decimals
+  size_t decimals;         // the number of earlier rows that have a decimal
 };
 
 struct curve {
@@ -477,7 +478,7 @@ static void extend_area(struct area *a, const struct curve *c, size_t row) {
   for (; a->row < row; a->row++) {
     bson_value_t run = distance(c->field, column_at(c->x, a->row), column_at(c->x, a->row + 1));
     bson_value_t y0 = column_at(c->y, a->row), y1 = column_at(c->y, a->row + 1);
-    if (value_is_missing(&y1)) return; // the columns have failed
+    if (value_is_missing(&y1)) return; // the columns have failed (spill/column.h)
     a->plain += value_double(&run) * (value_double(&y0) + value_double(&y1)) / 2;
     if (!c->decimals) continue;
     bson_decimal128_t both = decimal_add(decimal_of(&y0), decimal_of(&y1));
@@ -495,7 +496,7 @@ static bson_value_t area_of(const struct curve *c, struct area *first, struct ar
   return value_real((double)(last->plain - first->plain));
 }
 
-// By sums from the beginning: that of a window is the difference of two.
+// Uses prefix sums, so the integral over a window is the difference of two areas.
 static bool run_integral(const struct window_rows *rows, const struct window_field *f, struct column *out,
                          struct error *err) {
   struct window_ranges ranges;
