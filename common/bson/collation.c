@@ -1,4 +1,4 @@
-// Collations by ICU: a specification's checks, comparing, sort keys.
+// Implements collations with ICU: validates specifications, compares strings and builds sort keys.
 #include "common/bson/collation.h"
 
 #include <stdlib.h>
@@ -28,7 +28,7 @@ static void close_collator(void *arg) {
 
 // --- specifications ---
 
-// What MongoDB says of its collations, which programs may give back.
+// The version that MongoDB reports in its collations. Programs may send it back in a specification.
 static const char VERSION[] = "57.1";
 
 struct choice {
@@ -36,11 +36,11 @@ struct choice {
   int value;
 };
 
-// One line for each field of a specification but locale: the attribute, and what it may be.
+// One row for each field of a specification except `locale`, with ICU's attribute and the allowed values.
 static const struct option {
   const char *name;
   enum { OPTION_BOOL, OPTION_CHOICE, OPTION_STRENGTH, OPTION_VERSION } kind;
-  UColAttribute attribute; // UCOL_ATTRIBUTE_COUNT: another function's
+  UColAttribute attribute; // UCOL_ATTRIBUTE_COUNT if the option is not one of ICU's attributes
   struct choice choices[4];
 } OPTIONS[] = {
     {"caseLevel", OPTION_BOOL, UCOL_CASE_LEVEL, {{0}}},
@@ -81,7 +81,7 @@ static bool no_such_value(const char *field, const char *value, struct error *er
                    field);
 }
 
-// A field's value as ICU's.
+// Converts a field's value to ICU's constant.
 static bool read_option(struct arena *a, const struct option *o, const bson_iter_t *at, int *out, struct error *err) {
   static const UColAttributeValue strengths[] = {UCOL_PRIMARY, UCOL_SECONDARY, UCOL_TERTIARY, UCOL_QUATERNARY,
                                                  UCOL_IDENTICAL};
@@ -129,7 +129,7 @@ static bool is_on(const UCollator *c, UColAttribute what) {
   return ucol_getAttribute(c, what, &status) != UCOL_OFF;
 }
 
-// What has no meaning together.
+// Rejects combinations of options that have no meaning.
 static bool check_together(const UCollator *c, const bson_t *spec, struct arena *a, struct error *err) {
   UColAttributeValue strength = ucol_getStrength(c);
   if (is_on(c, UCOL_CASE_FIRST) && !is_on(c, UCOL_CASE_LEVEL) && strength < UCOL_TERTIARY) {
@@ -143,7 +143,8 @@ static bool check_together(const UCollator *c, const bson_t *spec, struct arena 
   return true;
 }
 
-// ICU takes the nearest that it has for any text: the name has to be that one's.
+// Opens the collator for a locale. ICU falls back to the nearest locale for any name, so the name must equal the locale
+// that ICU has chosen.
 // If `substitute` is not NULL, another locale is accepted, and *substitute reports that.
 static UCollator *open_collator(struct arena *a, const char *locale, const bson_t *spec, bool *substitute,
                                 struct error *err) {
@@ -192,7 +193,7 @@ static bool parse(struct arena *a, const bson_t *spec, bool stored, const struct
   }
   if (!locale)
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'collation.locale' is missing but a required field");
-  if (strcmp(locale, "simple") == 0) return true; // whatever else it says
+  if (strcmp(locale, "simple") == 0) return true; // the other options are ignored
   struct collation *c = arena_alloc(a, sizeof *c);
   *c = (struct collation){.locale = arena_strdup(a, locale)};
   c->collator = open_collator(a, locale, spec, stored ? &c->substitute : NULL, err);
@@ -237,7 +238,7 @@ bool collation_check_available(const struct collation *c, struct error *err) {
                    c->locale);
 }
 
-// --- what it is ---
+// --- describing a collation ---
 
 static int value_of(const struct collation *c, const struct option *o) {
   UErrorCode status = U_ZERO_ERROR;
@@ -358,7 +359,7 @@ void collation_append_key(const struct collation *c, const char *s, size_t n, st
     size = ucol_getSortKey(c->collator, text, length, key, size);
   }
   if (!size) memory_exhausted(0);
-  if (size > 1) buf_add(to, key, (size_t)size - 1); // without its zero
+  if (size > 1) buf_add(to, key, (size_t)size - 1); // omits the terminating zero
   if (text != few) free(text);
   if (key != bytes) free(key);
 }

@@ -1,6 +1,7 @@
-// Collations: how strings compare by the rules of a language, from ICU. NULL is the simple collation, byte by byte.
+// Collations, which compare strings by the rules of a language. They come from ICU. NULL stands for the simple
+// collation, which compares bytes.
 //
-// Strings compare so wherever they stand in a value; names of fields and everything else do not.
+// A collation applies to strings at any depth of a value, but not to field names or to other types.
 #ifndef SHARDLET_BSON_COLLATION_H
 #define SHARDLET_BSON_COLLATION_H
 
@@ -12,11 +13,11 @@
 
 struct collation; // lives as long as its arena
 
-// The collation of `holder`'s field "collation"; NULL where it has none, or the simple one. ICU's data is first touched
-// here. err: BadValue, FailedToParse, TypeMismatch... as MongoDB's.
+// Parses the `collation` field of `holder`. Sets *out to NULL if the field is absent or names the simple collation.
+// ICU's data is first loaded here. Errors are MongoDB's, such as BadValue, FailedToParse and TypeMismatch.
 bool collation_of(struct arena *a, const bson_t *holder, const struct collation **out, struct error *err);
 
-// The same of a specification itself: {locale: ...}.
+// Works like collation_of() for the specification itself, which has the form {locale: ...}.
 bool collation_parse(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err);
 
 // Reads the collation of a stored index. If this version of ICU lacks its locale, the call fails, and *out is a substitute
@@ -25,19 +26,21 @@ bool collation_of_index(struct arena *a, const bson_t *spec, const struct collat
 // Fails with IncompatibleCollationVersion if `c` is a substitute. `c` may be NULL.
 bool collation_check_available(const struct collation *c, struct error *err);
 
-// All of it, as MongoDB keeps it of collections and indexes: {locale, caseLevel, ... version}. c is not NULL.
+// Returns the complete specification, {locale, caseLevel, ... version}, as MongoDB stores it for collections and
+// indexes. `c` must not be NULL.
 const bson_t *collation_spec(struct arena *a, const struct collation *c);
 bool collation_same(const struct collation *x, const struct collation *y); // either may be NULL
-// Of ICU's rules for this language: keys that were made by others do not compare with today's. Valid as long as c is.
+// Returns the version of ICU's rules for this language. Keys that were made under another version are not comparable
+// with current ones. The result is valid as long as `c`.
 const char *collation_version(const struct collation *c);
 
-// The value with ICU's sort keys in the place of its strings: in the simple order these are in the collation's. Such
-// "strings" are not UTF-8. c NULL: the value itself.
+// Returns the value with each string replaced by its ICU sort key, so that comparing the results bytewise gives the
+// collation's order. These strings are not UTF-8. If `c` is NULL, returns the value unchanged.
 bson_value_t collation_value(struct arena *a, const struct collation *c, const bson_value_t *v);
 
 // --- for compare.c and key.c; c is not NULL ---
 int collation_compare(const struct collation *c, const char *a, size_t na, const char *b, size_t nb);
-// Bytes whose memcmp order is collation_compare()'s; without zeros.
+// Appends a sort key, whose memcmp() order is that of collation_compare(). It contains no zero bytes.
 void collation_append_key(const struct collation *c, const char *s, size_t n, struct buf *to);
 
 #endif

@@ -60,7 +60,7 @@ static int compare_text(const struct collation *c, const bson_value_t *a, const 
   return c ? collation_compare(c, x, nx, y, ny) : compare_bytes(x, nx, y, ny);
 }
 
-// Length, then subtype, then content.
+// Compares the lengths, then the subtypes, and then the contents.
 static int compare_binary(const bson_value_t *a, const bson_value_t *b) {
   uint32_t na = a->value.v_binary.data_len, nb = b->value.v_binary.data_len;
   if (na != nb) return compare_u64(na, nb);
@@ -132,7 +132,7 @@ __attribute__((noinline)) static int compare_any(const struct collation *c, cons
     return compare_bytes(a->value.v_code.code, a->value.v_code.code_len, b->value.v_code.code,
                          b->value.v_code.code_len);
   case 65: return compare_codewscope(a, b);
-  default: return 0; // one value each
+  default: return 0; // each remaining type has only one value
   }
 }
 

@@ -114,7 +114,7 @@ int64_t value_i64(const bson_value_t *v) {
   case BSON_TYPE_DATE_TIME: return v->value.v_datetime;
   case BSON_TYPE_DOUBLE: return clamp_double(v->value.v_double);
   case BSON_TYPE_DECIMAL128: {
-    int64_t n; // a double would round what is beyond 2^53
+    int64_t n; // converting through a double would round values beyond 2^53
     (void)number_whole_of_decimal(&v->value.v_decimal128, &n);
     return n;
   }
@@ -139,7 +139,8 @@ bool value_truncate(const bson_value_t *v, int64_t *out) {
   if (!value_is_number(v)) return false;
   *out = value_i64(v);
   if (v->value_type == BSON_TYPE_INT32 || v->value_type == BSON_TYPE_INT64) return true;
-  // An int64's ends are also what is too large for one: there the double decides, or the decimal if it is no fraction.
+  // value_i64() clamps numbers that are out of range, so a result at either limit is valid only if the number is
+  // exactly that integer. Any other result is valid unless the number is NaN.
   if (*out != INT64_MAX && *out != INT64_MIN) return !isnan(value_double(v));
   return value_is_integral(v, out);
 }

@@ -12,20 +12,21 @@
 #include "common/base/buf.h"
 #include "common/base/error.h"
 
-// How deep documents may nest: how many lie in the outermost, one in the other. Arrays count as documents, code with
-// scope as two. This is the one limit for all that recurses over documents, expressions and paths: a fiber's stack is
-// made for it.
+// The limits on the nesting depth, which is the number of levels inside the outermost document. An array counts as one
+// level, and code with scope as two. These limits bound all recursion over documents, expressions and paths, and a
+// fiber's stack is sized for them.
 enum {
-  DOC_MAX_DEPTH = 200,        // of commands and replies
-  DOC_MAX_RESULT_DEPTH = 197, // of documents that are made for a reply, which puts three levels around them
-  DOC_MAX_STORED_DEPTH = 179, // of documents in collections: room for pipelines, logs and replies to wrap them
+  DOC_MAX_DEPTH = 200,        // for commands and replies
+  DOC_MAX_RESULT_DEPTH = 197, // for documents in a reply, which adds three levels around them
+  DOC_MAX_STORED_DEPTH = 179, // for stored documents, which pipelines, logs and replies must be able to wrap
   DOC_MAX_BYTES = 16 * 1024 * 1024,
 };
 
-// Whether `data` is a well-formed document with valid UTF-8, unique structure and a nesting depth of at most
-// DOC_MAX_DEPTH; err: InvalidBSON, Overflow (depth). Everything that comes from outside passes here once.
+// Checks that `data` is a well-formed document with valid UTF-8 and a nesting depth of at most DOC_MAX_DEPTH. Fails
+// with InvalidBSON, or with Overflow if it is too deep. Every document from outside the process passes this check once.
 bool doc_validate(const uint8_t *data, size_t len, struct error *err);
-// Whether a well-formed document nests no deeper than that (<= DOC_MAX_DEPTH). Costs nothing for small ones.
+// Returns true if a well-formed document nests at most `depth` levels deep. `depth` must not exceed DOC_MAX_DEPTH. A
+// small document is accepted without being read.
 bool doc_nests_within(const uint8_t *data, size_t len, size_t depth);
 
 // Makes *view a read-only view over bytes known to be a document. The view must not be destroyed, and, like every
@@ -39,7 +40,7 @@ const bson_t *doc_view(bson_t *view, const uint8_t *data, size_t len); // return
 #define VALUE_DOC(v) DOC_VIEW((v)->value.v_doc.data, (v)->value.v_doc.data_len)
 #define ITER_DOC(it) iter_doc(&(bson_t){0}, it)
 
-// The first field of this name (not a dotted path). false: not there.
+// Finds the first field with this name, which is not treated as a dotted path. Returns false if there is none.
 bool doc_get(const bson_t *doc, const char *name, bson_iter_t *it);
 bool doc_get_n(const bson_t *doc, const char *name, size_t n, bson_iter_t *it); // the first n bytes of `name`
 bool doc_value(const bson_t *doc, const char *name, bson_value_t *out);
@@ -60,8 +61,9 @@ bson_iter_t iter_children(const bson_iter_t *it);
 bson_iter_t doc_children(const bson_t *doc, const char *name);
 size_t value_count(const bson_value_t *v); // the number of elements of a document or an array
 
-// Typed reads. Numbers are accepted from int32, int64, double and Decimal128 (truncated). Missing or another type:
-// `otherwise`. Truth: false for false, 0, null, undefined and missing.
+// These functions read a field of a given type, and return `otherwise` if it is missing or has another type. A number
+// may be an int32, an int64, a double or a Decimal128, and it is truncated if necessary. As a boolean, the values
+// false, 0, null, undefined and missing are false.
 int64_t doc_i64(const bson_t *doc, const char *name, int64_t otherwise);
 double doc_double(const bson_t *doc, const char *name, double otherwise);
 bool doc_bool(const bson_t *doc, const char *name, bool otherwise);
@@ -73,16 +75,18 @@ bool doc_timestamp(const bson_t *doc, const char *name, uint64_t *ts); // t in t
 
 bool iter_is_number(const bson_iter_t *it);
 int64_t iter_i64(const bson_iter_t *it);
-uint64_t iter_timestamp(const bson_iter_t *it);              // of one that holds a timestamp; as doc_timestamp()
-const bson_t *iter_doc(bson_t *view, const bson_iter_t *it); // view of an embedded document or array; else an empty one
+// Returns the timestamp in the form of doc_timestamp(). The iterator must hold a timestamp.
+uint64_t iter_timestamp(const bson_iter_t *it);
+// Returns a view of the embedded document or array, or of an empty document for any other type.
+const bson_t *iter_doc(bson_t *view, const bson_iter_t *it);
 bool value_is_number(const bson_value_t *v);
 bool value_truthy(const bson_value_t *v);
 int64_t value_i64(const bson_value_t *v); // truncates; clamps doubles out of range
 double value_double(const bson_value_t *v);
 bool value_is_integral(const bson_value_t *v, int64_t *out); // a number without a fraction that fits an int64
-bool value_truncate(const bson_value_t *v, int64_t *out);    // a number that fits one without its fraction
+bool value_truncate(const bson_value_t *v, int64_t *out); // true for a number that fits an int64 once it is truncated
 
-// Makers of borrowed values.
+// These functions construct borrowed values.
 bson_value_t value_null(void);
 bson_value_t value_bool(bool b);
 bson_value_t value_int32(int32_t n);
@@ -94,7 +98,7 @@ bson_value_t value_uuid(const uint8_t uuid[16]); // borrows uuid
 bson_value_t value_doc(const bson_t *doc);       // borrows doc's bytes
 bson_value_t value_array(const bson_t *doc);
 
-// Copies a document (a view, mostly) into the arena; read-only.
+// Returns a read-only copy of a document in the arena. The source is usually a view.
 const bson_t *doc_copy(struct arena *a, const bson_t *doc) __attribute__((returns_nonnull));
 // Copies what v points to into the arena.
 bson_value_t value_copy(struct arena *a, const bson_value_t *v);
@@ -103,15 +107,16 @@ bson_value_t value_copy(struct arena *a, const bson_value_t *v);
 size_t utf8_prefix_length(const char *text, size_t max_bytes);
 // Appends that start of `text` as a string, unless it is empty.
 void doc_append_text(bson_t *doc, const char *name, const char *text, size_t max_bytes);
-// Writers: BSON has an int32 and an int64; MongoDB uses both: a shell shows the difference.
+// These functions append fields. The choice between int32 and int64 matters, because MongoDB uses both and a shell
+// shows the difference.
 void doc_append_num(bson_t *doc, const char *name, int64_t n); // int32 when it fits
 void doc_append_uuid(bson_t *doc, const char *name, const uint8_t uuid[16]);
 void doc_append_ts(bson_t *doc, const char *name, uint64_t ts);
-// Of values that somebody else made: the keys of an array are kept as they are (libbson's own functions complain on
-// stderr when they are not "0", "1" and so on).
+// These functions append values that come from elsewhere. They keep the keys of an array unchanged, whereas libbson's
+// own functions print a warning to stderr unless the keys are "0", "1" and so on.
 void doc_append_value(bson_t *doc, const char *name, const bson_value_t *v);
 void doc_append_array(bson_t *doc, const char *name, const bson_t *array);
-void doc_append_iter(bson_t *doc, const char *name, const bson_iter_t *it); // name NULL: the element's own
+void doc_append_iter(bson_t *doc, const char *name, const bson_iter_t *it); // A NULL name keeps the element's name.
 // Appends the field `field` of `from` under the name `name`, or under its own if that is NULL. Skips a missing field.
 void doc_append_field(bson_t *doc, const char *name, const bson_t *from, const char *field);
 

@@ -38,7 +38,7 @@ __attribute__((noinline)) static bool rare_value(const struct elements *e, bson_
 }
 
 bool elements_value(const struct elements *e, bson_value_t *out) {
-  enum { LEAST = 5 }; // bytes of a string or a document: its length and a zero
+  enum { LEAST = 5 }; // the smallest string or document: its length and a zero
   uint8_t *at = (uint8_t *)e->data + e->value;
   uint32_t len = (uint32_t)(e->next - e->value);
   uint64_t bits;
@@ -87,7 +87,7 @@ void elements_pick(const bson_t *doc, const char *const *names, size_t n, bson_v
   }
 }
 
-// Their bytes are gathered and appended at once, which is cheaper than appending each.
+// Collects the bytes of the fields and appends them at once, which is cheaper than appending each field.
 void elements_append(bson_t *to, const bson_t *from, bool (*leaves_out)(const char *name, const void *ctx),
                      const void *ctx) {
   uint8_t small[1024], *bytes = from->len <= sizeof small ? small : bson_malloc(from->len);

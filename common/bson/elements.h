@@ -1,5 +1,6 @@
-// A walk over a document's elements as bytes, for what every command does many times. libbson's iterator takes each
-// element apart; this looks at types and lengths only. Of a damaged document it reads nothing beyond its end.
+// Walks over a document's elements as raw bytes, for code that every command runs many times. libbson's iterator
+// decodes each element, whereas this walk reads only types and lengths. It never reads beyond the end of a damaged
+// document.
 #ifndef SHARDLET_BSON_ELEMENTS_H
 #define SHARDLET_BSON_ELEMENTS_H
 
@@ -12,11 +13,12 @@
 
 struct elements {
   const uint8_t *data;
-  size_t end;             // offsets: of the document's closing zero;
-  size_t at, value, next; // of the present element, of its value, and of the one behind it
+  size_t end;             // the offset of the document's closing zero
+  size_t at, value, next; // the offsets of the current element, of its value, and of the next element
 };
 
-// What a value of each type has: so many bytes, or COUNTED: its first four say how many, and so many more.
+// element_sizes gives the size of a value of each type. With ELEMENT_COUNTED, the value's first four bytes hold a
+// length, and the rest of the entry is the number of further bytes.
 enum { ELEMENT_COUNTED = 0x40, ELEMENT_TWO_TEXTS = 0x80 };
 extern const uint8_t element_sizes[UINT8_MAX + 1];
 
@@ -28,7 +30,7 @@ static inline struct elements elements_of(const bson_t *doc) {
   return elements_in(bson_get_data(doc), doc->len);
 }
 
-// Behind the zero that ends the text at `at`. Names are too short for a call of strlen() to pay.
+// Returns the offset after the zero that ends the text at `at`. Names are too short for a call of strlen() to pay off.
 static inline size_t elements_skip_text(const struct elements *e, size_t at) {
 #ifdef __SSE2__
   if (at + sizeof(__m128i) <= e->end) {
@@ -66,7 +68,7 @@ static inline size_t elements_name_length(const struct elements *e) {
   return e->value - e->at - 2;
 }
 
-// Of an int32 or an int64; 0 for any other type.
+// Returns the value of an int32 or an int64, and 0 for any other type.
 static inline int64_t elements_integer(const struct elements *e) {
   uint64_t n = 0;
   if (e->data[e->at] == BSON_TYPE_INT64) memcpy(&n, e->data + e->value, sizeof n);
@@ -75,13 +77,13 @@ static inline int64_t elements_integer(const struct elements *e) {
   return (int32_t)le64toh(n);
 }
 
-// libbson's iterator on the present element.
+// Positions a libbson iterator on the current element.
 static inline bool elements_iter(const struct elements *e, bson_iter_t *it) {
   return bson_iter_init_from_data_at_offset(it, e->data, e->end + 1, (uint32_t)e->at,
                                             (uint32_t)elements_name_length(e));
 }
 
-// Goes on to the element with this name of n bytes.
+// Advances to the next element with this name of n bytes.
 __attribute__((always_inline)) static inline bool elements_find(struct elements *e, const char *name, size_t n) {
   while (elements_next(e)) {
     if (elements_name_length(e) != n) continue;
@@ -92,13 +94,14 @@ __attribute__((always_inline)) static inline bool elements_find(struct elements 
   return false;
 }
 
-// The present element's value, as libbson's iterator gives it. false: it is damaged.
+// Reads the current element's value, as libbson's iterator would. Returns false if the element is damaged.
 bool elements_value(const struct elements *e, bson_value_t *out);
 
-// doc_value() of n names in one walk, for options, of which most are missing. Those are of BSON_TYPE_EOD.
+// Works like doc_value() for n names in one walk. It suits options, most of which are usually absent. An absent field
+// gets the type BSON_TYPE_EOD.
 void elements_pick(const bson_t *doc, const char *const *names, size_t n, bson_value_t *out);
 
-// Appends the fields of `from`, but for some.
+// Appends the fields of `from`, except those for which leaves_out() returns true.
 void elements_append(bson_t *to, const bson_t *from, bool (*leaves_out)(const char *name, const void *ctx),
                      const void *ctx);
 

@@ -1,7 +1,7 @@
-// The hash of hashed keys: MD5 over a canonical form.
+// The hash of hashed keys, which is the MD5 of a canonical form.
 //
-// MD5_Init and its like are OpenSSL's older interface: EVP looks the algorithm up anew for each digest, which took most
-// of a key's time.
+// This file uses OpenSSL's older interface, such as MD5_Init(). The EVP interface looks the algorithm up for each
+// digest, which takes most of the time of a key.
 #define OPENSSL_API_COMPAT 0x10100000L
 #include "common/bson/hash.h"
 
@@ -19,8 +19,9 @@ static void add_u64(struct buf *b, uint64_t v) {
   buf_add_u32le(b, (uint32_t)(v >> 32));
 }
 
-// Numbers hash as the int64 they truncate to. 2^63 is past the range and hashes as -2^63: kept for compatibility.
-// invariant: numbers that are equal hash alike, whatever their types, or a read would look for one in another chunk.
+// A number is hashed as the int64 to which it truncates. 2^63 is out of range, and is hashed as -2^63 for
+// compatibility. Equal numbers must have the same hash regardless of their types, or else a read would search the wrong
+// chunk.
 static int64_t hashed_number(const bson_value_t *v) {
   static const double past = 9223372036854775808.0;
   bson_value_t limit = value_real(past);
@@ -84,7 +85,7 @@ static void add_value(struct buf *b, const bson_value_t *v) {
     buf_add_byte(b, 0);
     add_fields(b, v->value.v_codewscope.scope_data, v->value.v_codewscope.scope_len);
     break;
-  default: break; // null, MinKey...: nothing but their type
+  default: break; // null, MinKey and the like have no content besides their type
   }
 }
 
@@ -99,7 +100,7 @@ static int64_t digest64(const void *data, size_t len) {
   return (int64_t)h;
 }
 
-// Numbers, which most hashed keys are: without a buffer.
+// Hashes a number without a buffer, because most hashed keys are numbers.
 static int64_t hash_number(const bson_value_t *v, int32_t seed) {
   struct {
     uint32_t seed, type;

@@ -16,8 +16,8 @@
 #include "common/bson/path.h"
 
 struct field {
-  const char *rest;   // path still to walk, from `value`; NULL: value is final
-  bson_value_t value; // where the walk stands; EOD = missing
+  const char *rest;   // the path that remains below `value`; NULL if the value is final
+  bson_value_t value; // the value that the walk has reached; EOD = missing
   const char *name;   // the whole path, for errors
   bool descending, hashed;
   bson_value_t stored; // the final value as the keys have it; EOD until it is computed
@@ -29,10 +29,11 @@ struct extraction {
   struct index_keys *out;
   size_t n_fields;
   bool any_present;
-  struct buf key; // the one that is being made
+  struct buf key; // the key that is being built
 };
 
-// Walks a field on through documents until its end, a dead end, or an array that has to be expanded.
+// Follows a field's path through documents until it ends, reaches a missing field, or reaches an array that must be
+// expanded.
 static void walk(struct field *f) {
   while (f->rest) {
     bool array = f->value.value_type == BSON_TYPE_ARRAY;
@@ -47,13 +48,14 @@ static void walk(struct field *f) {
     if (array && !path_part_is_digits(f->rest, len)) return;
     bson_iter_t it;
     bool found = doc_get_n(doc, f->rest, len, &it);
-    if (!found && array) return; // no such position: as a name in the array's documents
+    // If the array has no such index, the component is treated as a field name in the array's documents.
+    if (!found && array) return;
     f->value = found ? *bson_iter_value(&it) : (bson_value_t){.value_type = BSON_TYPE_EOD};
     f->rest = found && f->rest[len] ? f->rest + len + 1 : NULL;
   }
 }
 
-// Which component of its path the walk stands at.
+// Returns the index of the path's component that the walk has reached.
 static size_t component_at(const struct field *f) {
   size_t dots = 0;
   for (const char *c = f->name; *c && c + 1 != f->rest; c++) dots += *c == '.';
@@ -110,7 +112,7 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
     walk(f);
     if (f->value.value_type != BSON_TYPE_ARRAY) continue;
     if (depth > 0 && !f->rest && from[i].value.value_type == BSON_TYPE_ARRAY && !from[i].rest)
-      continue; // an array in an array
+      continue; // a nested array is indexed as a single value
     if (f->hashed) {
       return refuse_hashed_array(f->name, f->rest ? f->rest - 1 : f->name + strlen(f->name), err);
     }
@@ -136,7 +138,7 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
     for (size_t i = 0; i < x->n_fields; i++) {
       if (fields[i].value.value_type != BSON_TYPE_ARRAY || fields[i].value.value.v_doc.data != array_data) continue;
       element[i].value = *bson_iter_value(&it);
-      // An array within the array is not expanded again when the path goes on: its documents are not reached.
+      // If the path continues, a nested array is not expanded, so the field counts as missing.
       if (element[i].rest && element[i].value.value_type == BSON_TYPE_ARRAY) {
         element[i].value = (bson_value_t){.value_type = BSON_TYPE_EOD};
         element[i].rest = NULL;
@@ -146,7 +148,7 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
     if (!extract(x, element, depth + 1, err)) return false;
   }
   if (any) return true;
-  // An empty array: undefined where the path ends at it, null where it goes on.
+  // For an empty array, the key is undefined if the path ends at the array, and null if it continues.
   for (size_t i = 0; i < x->n_fields; i++) {
     if (fields[i].value.value_type != BSON_TYPE_ARRAY || fields[i].value.value.v_doc.data != array_data) continue;
     fields[i].value.value_type = fields[i].rest ? BSON_TYPE_EOD : BSON_TYPE_UNDEFINED;
@@ -177,7 +179,7 @@ void index_keys_sort(struct index_keys *k) {
   memory_free(order);
 }
 
-// Most documents: no path meets an array, so there is one key. false: some path does.
+// Handles the common case, in which no path meets an array and there is only one key. Returns false otherwise.
 static bool plain_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                       struct index_keys *out) {
   __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
@@ -235,7 +237,7 @@ bool index_keys_add_fields(struct arena *a, const struct collation *c, const bso
   return true;
 }
 
-// The whole element; len 0: there is none.
+// Returns the bytes of the whole top-level element, or a length of 0 if there is none.
 static struct key top_field(const bson_t *doc, const char *name, size_t len) {
   bson_iter_t it;
   if (!doc_get_n(doc, name, len, &it)) return (struct key){0};
@@ -252,7 +254,7 @@ bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y) 
   return true;
 }
 
-// --- what an index takes ---
+// --- the documents that an index accepts ---
 
 bool index_is_choosy(const bson_t *pattern) {
   for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
@@ -271,7 +273,7 @@ bool index_has_positions(const bson_t *pattern) {
   return false;
 }
 
-// No array on the way along the path, nor at its end.
+// Checks that the path neither passes through an array nor ends at one.
 static bool is_free_of_arrays(const bson_t *doc, const char *path, struct error *err) {
   bson_t at;
   doc_view(&at, bson_get_data(doc), doc->len);
@@ -289,7 +291,8 @@ static bool is_free_of_arrays(const bson_t *doc, const char *path, struct error 
 
 static bool is_clear(const bson_iter_t *at, const char *path, struct error *err);
 
-// The path goes on into an array: by position, if the component has one, else through each of its documents.
+// Checks a path that continues into an array. It follows the index if the component is one that the array has, and
+// otherwise it follows each of the array's documents.
 static bool is_clear_in_array(const bson_t *array, const char *path, struct error *err) {
   bson_iter_t element;
   size_t len = path_part_length(path, array->len);
@@ -309,7 +312,7 @@ static bool is_clear_in_array(const bson_t *array, const char *path, struct erro
   return !by_position || !path[len] || is_clear(&element, path + len + 1, err);
 }
 
-// Whether the rest of a path, from this value on, has one meaning. It recurses as deep as the path is long.
+// Checks that the rest of a path is unambiguous from this value on. The recursion is bounded by the path's length.
 static bool is_clear(const bson_iter_t *at, const char *path, struct error *err) {
   bson_iter_t it;
   if (!BSON_ITER_HOLDS_DOCUMENT(at) && !BSON_ITER_HOLDS_ARRAY(at)) return true;

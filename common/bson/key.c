@@ -130,7 +130,7 @@ static void append_content(const struct collation *c, struct buf *to, const bson
     append_text(to, v->value.v_codewscope.code, v->value.v_codewscope.code_len);
     append_fields(NULL, to, v->value.v_codewscope.scope_data, v->value.v_codewscope.scope_len, true);
     break;
-  default: break; // one value each
+  default: break; // each remaining type has only one value
   }
 }
 

@@ -63,7 +63,7 @@ static struct reader reader_of(struct key k, bool descending) {
   return (struct reader){.key = k, .flip = descending ? 0xFF : 0};
 }
 
-// Behind the end there are zeros, which end everything.
+// Returns 0 beyond the end of the key, which terminates every loop over a value.
 static uint8_t next_byte(struct reader *r) {
   return r->at < r->key.len ? r->key.data[r->at++] ^ r->flip : 0;
 }
@@ -87,7 +87,7 @@ static void skip_text(struct reader *r) {
   while (next_byte(r));
 }
 
-// false: it has more digits than a double.
+// Returns false if the number is more precise than a double.
 static bool read_magnitude(struct reader *r, bool negative, double *out) {
   uint8_t flip = r->flip;
   if (negative) r->flip ^= 0xFF;
@@ -111,7 +111,7 @@ static void skip_fields(struct reader *r) {
   }
 }
 
-// It recurses as deep as the document that the key was made of.
+// The recursion is bounded by the depth of the document from which the key was made.
 static void skip_content(struct reader *r, uint8_t type) {
   double ignored;
   switch (type) {
@@ -137,7 +137,7 @@ static void skip_content(struct reader *r, uint8_t type) {
     skip_text(r);
     skip_fields(r);
     break;
-  default: break; // one value each
+  default: break; // each remaining type has only one value
   }
 }
 

@@ -4,7 +4,7 @@
 #include "common/base/breath.h"
 #include "common/base/memory.h"
 
-enum { PAUSE_FROM = 4096 }; // keys; a smaller list is sorted without a pause
+enum { PAUSE_FROM = 4096 }; // a list with fewer keys is sorted without a pause
 
 static inline bool is_before(const struct key *keys, struct ordered_key x, struct ordered_key y) {
   if (__builtin_expect(x.prefix == y.prefix, 0)) return key_compare(keys[x.position], keys[y.position]) < 0;

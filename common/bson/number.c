@@ -1,4 +1,4 @@
-// Numbers of four types in one order, exactly. Decimal128 goes through GMP, the other types never do.
+// Compares numbers of all four types exactly. Only Decimal128 needs GMP.
 #include "common/bson/number.h"
 
 #include <float.h>
@@ -17,7 +17,7 @@ static void set_double(struct number *n, double d) {
   n->magnitude = isnan(d) ? 0 : fabs(d);
 }
 
-// Digits without trailing zeros, and where the point is.
+// Stores the digits without trailing zeros, and the position of the decimal point.
 static void set_digits(struct number *n, const char *text, size_t len, int exponent_of_last) {
   while (len > 1 && text[len - 1] == '0') {
     len--;
@@ -36,7 +36,8 @@ static void set_int64(struct number *n, int64_t v) {
     return;
   }
   double cut = fabs(d);
-  // (double) rounds to nearest; 2^63 and everything below it is exact as uint64_t.
+  // The conversion to double rounds to nearest, so step down if it has rounded up. The comparison is exact, because a
+  // uint64_t holds every whole double up to 2^63.
   if (cut >= 9223372036854775808.0 ? magnitude < (UINT64_C(1) << 63) : (uint64_t)cut > magnitude)
     cut = nextafter(cut, 0);
   n->cls = v < 0 ? NUMBER_NEGATIVE : NUMBER_POSITIVE;
@@ -51,7 +52,8 @@ static void set_int64(struct number *n, int64_t v) {
   memcpy(n->digits, first, n->n_digits);
 }
 
-// Splits "-123.45E+6" into digits (without leading zeros) and the exponent of the last one. Returns the digits' number.
+// Splits a text such as "-123.45E+6" into its digits, without leading zeros, and the exponent of the last digit.
+// Returns the number of digits.
 static size_t split_decimal(const char *s, char digits[NUMBER_MAX_DIGITS + 1], int *exponent) {
   size_t len = 0;
   int behind_point = 0;
@@ -125,7 +127,7 @@ static void set_decimal(struct number *n, const bson_decimal128_t *value) {
 }
 
 bool number_whole_of_decimal(const bson_decimal128_t *value, int64_t *out) {
-  enum { MOST_PLACES = 19 }; // of an int64; an uint64 has room for as many
+  enum { MOST_PLACES = 19 }; // the digits of an int64; any such number fits in a uint64
   char text[BSON_DECIMAL128_STRING], digits[NUMBER_MAX_DIGITS + 1];
   bson_decimal128_to_string(value, text);
   bool negative = text[0] == '-';
@@ -161,7 +163,8 @@ void number_of(const bson_value_t *v, struct number *out) {
 
 static int compare_magnitudes(const struct number *a, const struct number *b) {
   if (a->magnitude != b->magnitude) return a->magnitude < b->magnitude ? -1 : 1;
-  if (a->exact || b->exact) return (int)b->exact - (int)a->exact; // what is cut off makes a number larger
+  // If the truncated magnitudes are equal, an inexact number is larger than an exact one.
+  if (a->exact || b->exact) return (int)b->exact - (int)a->exact;
   if (a->exponent != b->exponent) return a->exponent < b->exponent ? -1 : 1;
   size_t n = a->n_digits < b->n_digits ? a->n_digits : b->n_digits;
   int order = memcmp(a->digits, b->digits, n);

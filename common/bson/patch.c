@@ -12,7 +12,7 @@ enum {
   OLD_SIZE_AT = 0,
   NEW_SIZE_AT = NUMBER,
   CHECKSUM_AT = 2 * NUMBER,
-  HEAD_BYTES = 3 * NUMBER, // of a patch, and of an edit
+  HEAD_BYTES = 3 * NUMBER, // the size of the header of a patch, and also of an edit
   // A search for a field that the old version lacks reads the rest of its level, so the number of these is limited.
   MAX_FAILED_SEARCHES = 8,
   // Smaller values are replaced as a whole, because edits inside them would save nothing.

@@ -13,7 +13,7 @@ size_t path_part_length(const char *path, size_t most) {
   return len;
 }
 
-// The field named by the first component of `path`; *rest: what follows its dot, or NULL.
+// Finds the field that the first component of `path` names. Sets *rest to the path after its dot, or to NULL.
 static bool find_component(const bson_t *doc, const char *path, bson_iter_t *it, const char **rest) {
   size_t len = path_part_length(path, doc->len);
   *rest = path[len] == '.' ? path + len + 1 : NULL;
@@ -74,7 +74,8 @@ bool path_part_is_digits(const char *path, size_t len) {
   return len > 0 && digits == len;
 }
 
-// The answer matters even for a component that the array is too small to contain, so more of it is read.
+// Whether the component is a number matters even if it is longer than the whole array, so at least LEAST_READ bytes of
+// it are read.
 static bool is_index(const char *path, const bson_t *array) {
   enum { LEAST_READ = 128 };
   size_t len = path_part_length(path, BSON_MAX(array->len, LEAST_READ));

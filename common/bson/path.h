@@ -8,31 +8,33 @@
 #include "common/base/error.h"
 #include "common/bson/key.h"
 
-// Whether a path has at most DOC_MAX_DEPTH components; err Overflow. Every path of a command passes here before
-// anything recurses along it.
+// Checks that a path has at most DOC_MAX_DEPTH components, and fails with Overflow otherwise. Every path of a command
+// passes this check before any code recurses along it.
 bool path_fits(const char *path, struct error *err);
 
-// Whether it can name a field in expressions, projections and sorts: no empty part, none that begins with '$' but those
-// of a DBRef. err: Location15998, 16410, 40352, 40353, Overflow.
+// Checks that a path can name a field in expressions, projections and sorts. No component may be empty or begin with
+// '$', except the fields of a DBRef. Fails with Location15998, 16410, 40352, 40353 or Overflow.
 bool path_check(const char *path, struct error *err);
 
-// Resolves without expanding arrays except by numeric components. false: missing.
+// Finds the value at a path. It enters an array only through a numeric component. Returns false if the value is
+// missing.
 bool path_get(const bson_t *doc, const char *path, bson_value_t *out);
 
-// As path_get(), but an array on the way or at the end is refused: false, and *array says why.
+// Works like path_get(), but also returns false if the path passes through or ends at an array. *array is set in that
+// case.
 bool path_get_single(const bson_t *doc, const char *path, bson_value_t *out, bool *array);
 
-// Calls fn for every value the path reaches, as `distinct` sees it: arrays on the way are expanded (their documents,
-// not arrays within arrays), but a numeric component indexes. An array at the end of the path is given as it is. Where
-// a document on the way lacks the next component fn is called with v == NULL. Stops when fn returns false; returns
-// whether it ran through.
+// Calls fn for every value that the path reaches, by the rules of `distinct`. At an array in the middle of the path, a
+// numeric component selects an element. Any other component is looked up in each of the array's documents, but not in
+// nested arrays. An array at the end of the path is passed as a whole. If a document lacks the next component, fn is
+// called with NULL. Stops and returns false as soon as fn returns false.
 bool path_each(const bson_t *doc, const char *path, bool (*fn)(void *ctx, const bson_value_t *v), void *ctx);
 
-// Extracts a shard key or an index key whose path crosses no array. Missing parts become null when `missing_null`.
-// false: an array is on the path or is the value (err ShardKeyNotFound), or a part is missing.
+// Extracts a shard key or an index key whose paths cross no array. A missing field becomes null if `missing_null` is
+// set, and is a failure otherwise. Fails with ShardKeyNotFound if a path passes through or ends at an array.
 bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern, bool missing_null, bson_t **out,
                       struct error *err);
-// The point of a shard key pattern at which the document lies, missing parts null.
+// Computes the document's encoded value of a shard key. Missing fields count as null.
 bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern, struct shard_point *out,
                       struct error *err);
 

@@ -13,7 +13,7 @@ static const struct ring_rules default_rules = {.records = RING_RECORDS, .kept =
 
 struct ring_record {
   int64_t number, time_us, count;
-  int64_t first_number, first_us; // of its first occurrence
+  int64_t first_number, first_us; // the number and the time of its first occurrence
   double longest_ms;
   uint64_t key;
   bson_t *fields;
@@ -51,7 +51,7 @@ static void fold(struct record_ring *ring, struct ring_record *record) {
   }
 }
 
-// Keys that share a counter only make the choice less fair.
+// Chooses the record to evict. Different keys may share a counter, which only makes the choice less fair.
 static struct ring_record *oldest_of_most_frequent(struct record_ring *ring) {
   enum { COUNTERS = 4093 };
   uint16_t of_key[COUNTERS] = {}, of_family[COUNTERS] = {};

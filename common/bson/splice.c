@@ -6,7 +6,7 @@
 #include "common/bson/edit.h"
 #include "common/bson/elements.h"
 
-// The offsets of a field in the model.
+// The offsets of a field in the model, which is the document from which the series is made.
 struct location {
   uint32_t parents[DOC_MAX_DEPTH]; // the documents around it, outermost first
   size_t depth;
@@ -17,11 +17,11 @@ struct splice {
   bson_t view;
   const char *path, *counter_path;
   bool overlaps;       // one of the paths lies within the other, so the counter has no fixed position
-  struct arena *arena; // of the series
+  struct arena *arena; // holds the data of the current series
   const uint8_t *model;
   size_t model_len;
   struct location field;
-  size_t counter; // the offset of its value in the model; 0 = none
+  size_t counter; // the offset of the counter's value in the model; 0 = none
   uint64_t series, position;
   struct buf bytes;
   uint8_t *made;        // the current document, within `bytes`; NULL before the first one

@@ -4,7 +4,7 @@
 
 #include "common/bson/doc.h"
 
-enum { MAX_TEXT = 16 * 1024 }; // beyond it texts end with "..."
+enum { MAX_TEXT = 16 * 1024 }; // a longer text is cut, and ends with "..."
 
 static void add_value(struct buf *b, const bson_value_t *v);
 

@@ -1,4 +1,4 @@
-// Validation of documents that come from outside: everything behind it may trust a document's structure.
+// Validates the documents that come from outside the process, so that all later code may trust their structure.
 #include <string.h>
 
 #include "common/bson/array_walk.h"
@@ -28,28 +28,30 @@ static bool is_utf8(const uint8_t *text, size_t n) {
   return is_ascii(text, n) || bson_utf8_validate((const char *)text, n, true);
 }
 
-// Documents, arrays and code with scope that are open, outermost first. Of code with scope the code counts as a level,
-// and its scope as another.
+// One open document, array or code with scope. The walk keeps them outermost first. Code with scope takes two levels,
+// one for the code and one for its scope.
 struct level {
-  size_t end;       // offset of its closing zero byte; of code with scope: where it ends
-  const char *name; // of the element that it is
+  size_t end;       // the offset of its closing zero byte, or the end of code with scope
+  const char *name; // the name of its element
   bool is_code;
 };
 
 struct walk {
   const uint8_t *data;
-  size_t at, depth, max; // max: of levels within the outermost
+  size_t at, depth, max; // `max` limits the levels inside the outermost document
   struct level levels[DOC_MAX_DEPTH + 1];
   bool checks_text; // whether string values must be UTF-8
   struct error *err;
 };
 
-// A zero-terminated UTF-8 text that begins at *at; moves *at behind it. Names are short: a plain loop takes the least.
+// Validates the zero-terminated UTF-8 text at *at, and advances *at past it. Names are short, so a simple loop is the
+// fastest way.
 static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct error *err) {
   static const uint64_t ONES = UINT64_MAX / 0xFF;
   uint8_t seen = 0;
   size_t zero = *at;
-  for (uint64_t word; zero + sizeof word <= end; zero += sizeof word) { // up to the first byte that is 0 or no ASCII
+  // Skip whole words up to the first byte that is 0 or not ASCII.
+  for (uint64_t word; zero + sizeof word <= end; zero += sizeof word) {
     memcpy(&word, data + zero, sizeof word);
     word = BSON_UINT64_FROM_LE(word);
     uint64_t stops = (word | (word - ONES)) & ONES << 7;
@@ -66,7 +68,7 @@ static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct err
   return true;
 }
 
-// An int32 length (which counts the final zero), the bytes, the zero.
+// Skips a string, which consists of an int32 length that counts the final zero, the bytes and that zero.
 static bool skip_string(const uint8_t *data, size_t end, size_t *at, bool checks_text, struct error *err) {
   if (end - *at < 5) return bad(err, "a string is cut off");
   uint32_t n = read_u32(data + *at);
@@ -95,7 +97,7 @@ static bool skip_binary(const uint8_t *data, size_t end, size_t *at, struct erro
   return true;
 }
 
-// The pattern, then the options.
+// Skips a regex, which consists of the pattern and the options.
 static bool skip_regex(const uint8_t *data, size_t end, size_t *at, struct error *err) {
   for (int part = 0; part < 2; part++) {
     if (!skip_cstring(data, end, at, err)) return false;
@@ -127,7 +129,7 @@ static bool open_document(struct walk *w, size_t end, const char *name) {
   return true;
 }
 
-// int32 total, string, document.
+// Enters code with scope, which consists of an int32 total length, a string and a document.
 static bool open_code_with_scope(struct walk *w, size_t end, const char *name) {
   if (end - w->at < 14) return bad(w->err, "code with scope is cut off");
   uint32_t total = read_u32(w->data + w->at);
@@ -138,7 +140,7 @@ static bool open_code_with_scope(struct walk *w, size_t end, const char *name) {
          open_document(w, stop, "");
 }
 
-// The value of one element of a type without further documents in it.
+// Skips the value of an element whose type contains no further documents.
 static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at, bool checks_text, struct error *err) {
   switch (type) {
   case BSON_TYPE_DOUBLE:
@@ -245,7 +247,7 @@ bool doc_validate_structure(const uint8_t *data, size_t len, struct error *err) 
 
 // Returns true if `len` bytes are too few to nest deeper than `depth`.
 static bool is_too_short(size_t len, size_t depth) {
-  enum { LEAST_BYTES = 7 }; // of a level: type, the end of a name, length, the end of the document
+  enum { LEAST_BYTES = 7 }; // the smallest level: a type, an empty name, a length and a closing zero
   return len <= depth * LEAST_BYTES;
 }
 
