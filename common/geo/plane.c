@@ -4,11 +4,11 @@
 #include <math.h>
 #include <string.h>
 
-// The order of floats as that of unsigned numbers: negative ones are turned round.
+// Maps a coordinate to an unsigned integer with the same order. The bits of a negative float are inverted.
 static uint32_t ordered(double d) {
-  float f = (float)d; // rounds in the same direction for all: the order stays
+  float f = (float)d; // rounding is monotonic, so it preserves the order
   uint32_t bits;
-  if (f == 0) f = 0; // -0 is 0
+  if (f == 0) f = 0; // turns -0 into 0
   memcpy(&bits, &f, sizeof bits);
   return bits & 0x80000000U ? ~bits : bits | 0x80000000U;
 }
@@ -22,7 +22,7 @@ static uint64_t spread(uint32_t n) {
   return (x | x << 1) & 0x5555555555555555U;
 }
 
-// As a signed number in the same order.
+// Converts a key to a signed number with the same order.
 static int64_t signed_order(uint64_t key) {
   return (int64_t)(key ^ 0x8000000000000000U);
 }
@@ -31,7 +31,7 @@ int64_t plane_key(struct lnglat p) {
   return signed_order(spread(ordered(p.lng)) << 1 | spread(ordered(p.lat)));
 }
 
-struct square { // `bits` low bits of both are free
+struct square { // a square of the quadtree, which covers all values of the lowest `bits` bits of x and y
   uint32_t x, y;
   int bits;
 };
@@ -105,7 +105,7 @@ size_t plane_ranges(struct lnglat low, struct lnglat high, struct cell_range out
 }
 
 void plane_around(struct lnglat centre, double angle, struct lnglat *low, struct lnglat *high) {
-  static const double degree = M_PI / 180, more = 1e-6; // what rounding may take away
+  static const double degree = M_PI / 180, more = 1e-6; // `more` is a margin for rounding errors
   double lat = angle / degree + more;
   *low = (struct lnglat){-INFINITY, centre.lat - lat};
   *high = (struct lnglat){INFINITY, centre.lat + lat};

@@ -1,7 +1,7 @@
-// Shapes by S2. See sphere.h.
+// Implements shapes with S2. See sphere.h.
 //
-// S2 checks its arguments and ends the process where they are wrong. So every loop, line and polygon is made without
-// its own checks (S2Debug::DISABLE) and kept only when it says that it is valid.
+// S2 aborts the process if an argument is invalid. Every loop, line and polygon is therefore built with S2's own checks
+// disabled (S2Debug::DISABLE), and is kept only if S2 then reports that it is valid.
 #include "common/geo/sphere.h"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ struct sphere_shape {
   vector<unique_ptr<S2Polyline>> lines;
   vector<unique_ptr<S2Polygon>> polygons;
   unique_ptr<S2Cap> cap;
-  bool winding = false; // its polygon may be more than half of the sphere
+  bool winding = false; // its polygon may cover more than half of the sphere
 };
 
 struct sphere_seen {
@@ -41,8 +41,8 @@ struct sphere_seen {
 
 namespace {
 
-constexpr int FINEST_LEVEL = 23;   // of lines and areas: about a metre
-constexpr int CELLS_OF_SHAPE = 20; // of one in an index, and of a region that is looked for
+constexpr int FINEST_LEVEL = 23;   // the smallest cells for lines and areas, about a metre wide
+constexpr int CELLS_OF_SHAPE = 20; // the cells that cover an indexed shape or a query's region
 
 S2Point point_of(struct lnglat p) {
   return S2LatLng::FromDegrees(p.lat, p.lng).Normalized().ToPoint();
@@ -52,7 +52,7 @@ S2Cell cell_of(const S2Point &p) {
   return S2Cell(S2CellId(p));
 }
 
-// Without neighbours that are the same point.
+// Converts the points, and drops consecutive duplicates.
 vector<S2Point> points_of(const struct lnglat *points, size_t n) {
   vector<S2Point> out;
   for (size_t i = 0; i < n; i++) {
@@ -83,7 +83,7 @@ double distance_from(const struct sphere_shape &s, const S2Point &from) {
   return least;
 }
 
-// --- one part against another; a point is its smallest cell, so that it meets what it lies on ---
+// --- comparing parts; a point is treated as its smallest cell, so that it intersects any shape on which it lies ---
 
 bool meets(const S2Polygon &polygon, const S2Point &p) {
   return polygon.Contains(p) || polygon.MayIntersect(cell_of(p));
@@ -111,7 +111,8 @@ bool line_meets(const S2Polyline &line, const struct sphere_shape &s) {
                      [&](const auto &polygon) { return polygon->Intersects(line); });
 }
 
-// A line that only touches such a polygon in one of its corners meets it, too.
+// Returns true if the line shares a vertex with the polygon. For a polygon with a winding order, that also counts as an
+// intersection.
 bool touches(const S2Polygon &polygon, const S2Polyline &line) {
   const S2Loop &loop = *polygon.loop(0);
   for (int i = 0; i < loop.num_vertices(); i++) {
@@ -133,12 +134,12 @@ bool polygon_meets(const S2Polygon &polygon, bool winding, const struct sphere_s
                      [&](const auto &other) { return polygon.Intersects(*other); });
 }
 
-// A line whose ends are nearly one point is within every polygon for S2.
+// Tests the first vertex separately, because S2 considers a line whose ends nearly coincide to be within every polygon.
 bool has_line(const S2Polygon &polygon, const unique_ptr<S2Polyline> &line) {
   return meets(polygon, line->vertex(0)) && polygon.Contains(*line);
 }
 
-// What is farther from the cap's antipode than the rest of the sphere reaches.
+// A shape lies within the cap if its distance from the cap's antipode is at least the radius of the cap's complement.
 bool within_cap(const S2Cap &cap, double distance_from_antipode) {
   return cap.is_full() || distance_from_antipode >= cap.Complement().GetRadius().radians();
 }
@@ -202,7 +203,7 @@ bool by_low(const struct cell_range &a, const struct cell_range &b) {
   return a.low < b.low;
 }
 
-// Ranges that touch or overlap are one.
+// Merges the ranges that touch or overlap.
 vector<struct cell_range> joined(vector<struct cell_range> ranges) {
   std::sort(ranges.begin(), ranges.end(), by_low);
   vector<struct cell_range> out;
@@ -316,7 +317,8 @@ void sphere_index_cells(const struct sphere_shape *s, struct cell_list *out) {
 }
 
 void sphere_rough_cells(const struct lnglat *points, size_t n, struct cell_list *out) {
-  constexpr double WIDEST = 80 * M_PI / 180; // a circle that is less than half of the sphere has the lines between, too
+  // A circle that covers less than half of the sphere also contains the lines between its points.
+  constexpr double WIDEST = 80 * M_PI / 180;
   S2Point sum(0, 0, 0);
   for (size_t i = 0; i < n; i++) sum += point_of(points[i]);
   double radius = n && sum.Norm() > 1e-9 ? 0 : M_PI;
@@ -360,7 +362,7 @@ size_t sphere_ranges(const struct sphere_shape *s, struct sphere_seen *skip, str
   S2CellUnion cells(cells_of(*s));
   S2CellUnion fresh = cells.Difference(seen->cells);
   vector<struct cell_range> ranges;
-  // Halves of the cells' numbers are negative as keys, and no cell is in both.
+  // Half of the cell ids are negative as keys. No cell spans both halves, so each cell is still a single range.
   for (S2CellId id : fresh) {
     ranges.push_back({key_of(id.range_min()), key_of(id.range_max())});
     for (int level = id.level() - 1; level >= 0; level--) {

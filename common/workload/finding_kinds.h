@@ -23,7 +23,7 @@ enum finding_kind {
   FINDING_LOW_CARDINALITY_KEY,
   FINDING_UNHANDLED_ERROR, // only `shardlet test --errors` reports it, and it must be the last kind
   FINDING_KINDS,
-  FINDING_SUSPECT = FINDING_KINDS, // no finding, but an operation that may explain why a test has failed
+  FINDING_SUSPECT = FINDING_KINDS, // not a finding, but an operation that may explain a failed test
 };
 
 #define UNHANDLED_ERROR "unhandled-error"

@@ -19,7 +19,7 @@ enum {
 enum look {
   COMMON,   // in a word that is common in the names of collections
   PLAIN,    // in another word that could be English, or between words
-  ODD,      // in a word with an oddity
+  ODD,      // in a word with an oddity (see count_oddities())
   DOUBTFUL, // in a short word with an oddity that is not a number at its end
   NUMBER,
   RANDOM,

@@ -8,7 +8,7 @@ enum {
   FEW_VALUES = 10,               // a key with at most this many distinct values has a low cardinality
   ENOUGH_SAMPLES = 100,          // documents that are needed to judge the values of a key
   ENOUGH_OPERATIONS = 10,        // reads, updates and deletes that are needed to advise a key
-  SUPPORTING_REACH_PERCENT = 50, // of the operations must restrict a key that is advised
+  SUPPORTING_REACH_PERCENT = 50, // the share of the operations that must restrict a key for it to be advised
   CLEAR_REACH_PERCENT = 67,      // replaces that percentage if the evidence for a key is otherwise weak
 };
 

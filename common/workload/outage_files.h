@@ -16,7 +16,7 @@
 struct outage_order {
   int64_t work;        // the outage begins with the next request of this kind
   int64_t expires_ms;  // no outage begins after this time
-  int64_t duration_ms; // of the outage
+  int64_t duration_ms; // the length of the outage
   int64_t began_ms;    // 0 until the daemon that receives the request writes this field
 };
 

@@ -247,7 +247,8 @@ static bool has_stage(const bson_t *stages, const char *name) {
   return false;
 }
 
-// A token of a member lacks the shard's name, and one of an earlier release can have another index.
+// Returns true if the token refers to the event. The comparison is lenient, because a member's token lacks the shard's
+// name, and a token of an earlier release can have another index.
 static bool names_event(struct stream_place token, const struct stream_place *event) {
   token.index = event->index;
   token.fragment = event->fragment;

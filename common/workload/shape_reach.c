@@ -213,7 +213,7 @@ bool shape_always_false(const bson_t *shape) {
 struct visitor {
   void (*fn)(void *ctx, const char *path);
   void *ctx;
-  enum bound least, most; // of the conditions whose paths are reported
+  enum bound least, most; // only the paths of conditions within these bounds are reported
   bool enters_alternatives;
   bool identifies; // see shape_each_identifying_path()
 };

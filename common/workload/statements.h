@@ -28,8 +28,8 @@ const char *method_command(enum method m); // the name of the command, such as "
 // The pointers are valid only during the callback.
 struct statement {
   enum method method;
-  const char *ns;        // of the collection, also if the command names a view
-  const bson_t *filter;  // the document of an insert
+  const char *ns;        // the collection's namespace, even if the command names a view
+  const bson_t *filter;  // the filter, or the document of an insert
   const bson_t *options; // the document whose `collation` applies; may be NULL
   bson_value_t update;   // of type BSON_TYPE_EOD if the statement is not an update
   bool upsert;
