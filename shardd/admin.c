@@ -9,6 +9,7 @@
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/ranges/range_deleter.h"
+#include "shardd/stream_options.h"
 
 static bool add_shard(struct request *r, bson_t *reply, struct error *err) {
   enum { NOT_A_SHARD_SERVER = 50876 };
@@ -195,6 +196,8 @@ const struct command shardd_admin_commands[] = {
      "Is an alias of _flushDatabaseCacheUpdates."},
     {"_shardsvrInvalidate", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, invalidate,
      "Clears the cached metadata of a collection or a database."},
+    {"_shardsvrRefreshStreamOptions", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, stream_options_refresh_run,
+     "Copies the cluster parameter changeStreamOptions from the config servers."},
     {"cleanupOrphaned", NULL, CMD_WRITE | CMD_ADMIN_ONLY, cleanup_orphaned,
      "Waits until the orphaned documents of a collection have been deleted."},
     {"getShardMap", NULL, CMD_READ | CMD_ADMIN_ONLY, get_shard_map, "Returns the hosts of each shard."},

@@ -22,6 +22,7 @@
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/move_primary.h"
 #include "shardd/ddl/retry_records.h"
+#include "shardd/stream_options.h"
 #include "shardd/tools/fault_command.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
@@ -76,6 +77,7 @@ static void take_over(struct operation *op, void *ctx) {
   // Invariant: the task that resolves prepared transactions starts before any recovery, because a recovery may need the
   // locks that those transactions hold.
   background_start(sh, "shardIdentity", identity_keep, sh);
+  background_start(sh, "changeStreamOptions", stream_options_keep, sh);
   background_start(sh, "transactions", coordinator_run, sh);
   while (!migration_recover_received(op, sh, &err)) {
     log_warn("MIGRATE", "Failed to drop the data of an incomplete migration; retrying", "error:e", &err);

@@ -13,9 +13,11 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/path.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/node/rw_defaults.h"
 #include "common/repl/members/arbiter.h"
+#include "common/service/parameters/cluster_parameters.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/catalog_read.h"
 #include "configsvr/catalog/commit.h"
@@ -138,6 +140,29 @@ static bool give_identity(struct operation *op, struct config_server *cs, const 
   append_majority(body);
   const bson_t *reply;
   return call(op, cs, x->set.primary, body, &reply, err) || error_prefix(err, "could not make %s a shard", x->set.text);
+}
+
+// A replica set that becomes the first shard passes its expiry of pre-images on to the cluster, as on MongoDB. This must
+// precede _addShard, after which the set copies the cluster's options.
+static bool adopt_stream_options(struct operation *op, struct config_server *cs, const struct add *x,
+                                 struct error *err) {
+  static const char ns[] = "config." CLUSTER_PARAMETERS;
+  const bson_t *filter = doc_of_str(op->arena, "_id", CHANGE_STREAM_OPTIONS), *reply;
+  bson_value_t found;
+  if (local_count(&cs->node, "config.shards", arena_bson(op->arena))) return true;
+  bson_t *body = ARENA_BCON(op->arena, "find", CLUSTER_PARAMETERS, "filter", BCON_DOCUMENT(filter));
+  struct remote_command find = {.db = "config", .body = body, .timeout_ms = CALL_TIMEOUT_MS};
+  if (!remote_call(op, cs->node.remotes, x->set.primary, &find, &reply, err))
+    return error_prefix(err, "could not read the cluster parameters of %s", x->set.text);
+  if (!path_get(reply, "cursor.firstBatch.0", &found) || local_count(&cs->node, ns, filter)) return true;
+  return local_put_now(op, &cs->node, ns, VALUE_DOC(&found), err);
+}
+
+// If this fails, the shard reads the options by itself later (shardd/stream_options.h).
+static void give_stream_options(struct operation *op, struct config_server *cs, const struct add *x) {
+  const bson_t *reply;
+  struct error ignored;
+  (void)call(op, cs, x->set.primary, doc_of_int32(op->arena, "_shardsvrRefreshStreamOptions", 1), &reply, &ignored);
 }
 
 static bool has_recent_database_drop(struct config_server *cs, struct arena *a) {
@@ -277,8 +302,10 @@ static bool add(struct request *r, struct add *x, struct error *err) {
   if (strcmp(x->id, "config") == 0) {
     return error_set(err, ERR_BadValue, "use of shard replica set with name 'config' is not allowed");
   }
-  if (!find_databases(op, cs, x, err) || !give_identity(op, cs, x, err) || !copy_and_commit(op, cs, x, err))
+  if (!find_databases(op, cs, x, err) || !adopt_stream_options(op, cs, x, err) || !give_identity(op, cs, x, err))
     return false;
+  give_stream_options(op, cs, x);
+  if (!copy_and_commit(op, cs, x, err)) return false;
   if (!x->existing) log_info("SHARDING", "Added shard", "shardId:s host:s", x->id, x->set.host_string);
   return true;
 }

@@ -216,6 +216,27 @@ static bool run_get_parameter(struct request *r, bson_t *reply, struct error *er
   return cluster_parameters_get(router_of(r)->dispatcher, r, reply, err);
 }
 
+struct refreshing {
+  struct router *rt;
+  struct shard_type *shards;
+  struct error *err;
+  bool ok;
+};
+
+// A shard that misses this request reads the options by itself later (shardd/stream_options.h).
+static void refresh_stream_options(struct operation *op, size_t i, void *ctx) {
+  enum { REPLY_MS = 10000 };
+  struct refreshing *x = ctx;
+  struct error cause = {0};
+  bson_t *body = doc_of_int32(op->arena, "_shardsvrRefreshStreamOptions", 1);
+  append_majority(body);
+  struct replica_set *set = shard_registry_get(op, x->rt->shards, x->shards[i].name, &cause);
+  if (set && replica_set_call_primary(op, set, "admin", body, REPLY_MS, true, NULL, &cause)) return;
+  x->ok = error_set(x->err, cause.code,
+                    "The parameter was stored, but the shard %s will apply it only when it is available again: %s",
+                    x->shards[i].name, cause.message);
+}
+
 static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   if (!cluster_parameter_set(rt->dispatcher, r, rt->clock.time, err)) return false;
@@ -223,7 +244,12 @@ static bool run_set_parameter(struct request *r, bson_t *reply, struct error *er
   catalog_log_change(r->op, rt->config, rt->host_port, "config", "setClusterParameter.end",
                      "config." CLUSTER_PARAMETERS, given);
   cluster_parameters_load(r->op, rt);
-  return true;
+  if (!doc_has(given, CHANGE_STREAM_OPTIONS)) return true;
+  struct refreshing x = {.rt = rt, .err = err, .ok = true};
+  size_t n;
+  if (!shard_registry_all(r->op, rt->shards, true, &x.shards, &n, err)) return false;
+  op_parallel(r->op, n, refresh_stream_options, &x);
+  return x.ok;
 }
 
 const struct command router_maintenance_commands[] = {

@@ -86,20 +86,23 @@ static void append_head(struct reading *r, bson_t *event, const char *type, cons
   append_identified_head(r, event, identifier, uuid);
 }
 
-static void note_lack(struct reading *r, bool before, const char *type, bson_t *event) {
+// Marks an event without a pre-image if the stream requires one of its images.
+static void note_lack(const struct log_events *x, const char *type, const char *ns, uint64_t ts, bson_t *event) {
+  bool before = x->spec->before == IMAGES_REQUIRED && strcmp(type, "insert") != 0;
+  if (!before && (x->spec->after != IMAGES_REQUIRED || strcmp(type, "update") != 0)) return;
   const char *which = before ? "pre-image" : "post-image";
-  bson_t *about = arena_bson(r->x->arena);
+  bson_t *about = arena_bson(x->arena);
   BSON_APPEND_UTF8(about, "operationType", type);
-  append_ns(about, "ns", r->names.ns);
-  doc_append_ts(about, "clusterTime", r->place.ts);
+  append_ns(about, "ns", ns);
+  doc_append_ts(about, "clusterTime", ts);
   const char *message = arena_printf(
-      r->x->arena,
+      x->arena,
       "Change stream was configured to require a %s for all %s events, but the %s was not found for event: %s", which,
-      before ? "update, delete and replace" : "update", which, doc_text(r->x->arena, about));
+      before ? "update, delete and replace" : "update", which, doc_text(x->arena, about));
   BSON_APPEND_UTF8(event, STREAM_LACKS, message);
 }
 
-// Appends a pre-image or post-image if the stream wants it. `image` is NULL if the collection keeps none.
+// Appends a pre-image or post-image if the stream wants it. `image` is NULL if it was not kept or has expired.
 static void append_image(bson_t *event, bool before, enum stream_images mode, const bson_t *image) {
   const char *field = before ? "fullDocumentBeforeChange" : "fullDocument";
   if (mode != IMAGES_AVAILABLE && mode != IMAGES_REQUIRED) return;
@@ -173,13 +176,9 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   const struct stream_spec *s = r->x->spec;
   bson_t before, outline, part, *event = arena_bson(r->x->arena);
   bool old = c->replaces, updates = old && change_doc_view(c->outline, &outline);
-  const bson_t *kept = change_doc_view(c->before, &before) ? &before : NULL;
+  const bson_t *kept = r->wall_ms >= r->x->expired_before_ms && change_doc_view(c->before, &before) ? &before : NULL;
   const char *type = !put ? "delete" : updates ? "update" : old ? "replace" : "insert";
-  bool lacks = !kept && !c->of_move; // migrations keep no images
-  if (lacks && (!put || old) && s->before == IMAGES_REQUIRED)
-    note_lack(r, true, type, event);
-  else if (lacks && updates && s->after == IMAGES_REQUIRED)
-    note_lack(r, false, type, event);
+  if (!kept && !c->of_move) note_lack(r->x, type, r->names.ns, r->place.ts, event); // migrations keep no images
   if (updates && s->after == IMAGES_LOOKUP && s->same_collection) doc_append_uuid(event, STREAM_UUID, c->uuid);
   bson_t *identifier = identifier_of(r, type);
   change_names_append_key(&r->names, c, "documentKey", identifier);
@@ -201,6 +200,35 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   }
   if (!put || old) append_image(event, true, s->before, kept);
   add(r, event);
+}
+
+static bool is_image(const char *type, const bson_iter_t *field) {
+  const char *name = bson_iter_key(field);
+  bool is_post_image = !strcmp(name, "fullDocument") && !strcmp(type, "update");
+  return BSON_ITER_HOLDS_DOCUMENT(field) && (is_post_image || !strcmp(name, "fullDocumentBeforeChange"));
+}
+
+const bson_t *log_event_expire_images(const struct log_events *x, const bson_t *event) {
+  bson_iter_t wall;
+  bson_t ns;
+  uint64_t ts;
+  if (!x->expired_before_ms || !doc_get(event, "wallTime", &wall) ||
+      bson_iter_date_time(&wall) >= x->expired_before_ms || !doc_doc(event, "ns", &ns) ||
+      !doc_timestamp(event, "clusterTime", &ts))
+    return event;
+  const char *type = doc_str(event, "operationType", "");
+  bool has_image = false;
+  for (bson_iter_t it = doc_iter(event); bson_iter_next(&it);) has_image |= is_image(type, &it);
+  if (!has_image) return event;
+  bson_t *out = arena_bson(x->arena);
+  note_lack(x, type, arena_printf(x->arena, "%s.%s", doc_str(&ns, "db", ""), doc_str(&ns, "coll", "")), ts, out);
+  for (bson_iter_t it = doc_iter(event); bson_iter_next(&it);) {
+    if (is_image(type, &it))
+      BSON_APPEND_NULL(out, bson_iter_key(&it));
+    else
+      doc_append_iter(out, NULL, &it);
+  }
+  return out;
 }
 
 // --- collections and databases ---

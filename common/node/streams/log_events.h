@@ -20,6 +20,7 @@ struct log_events {
   struct arena *arena; // holds the events
   struct store *store;
   const struct stream_spec *spec;
+  int64_t expired_before_ms; // the entries of earlier wall times count as having no pre-images
   const bson_t **list;
   size_t n, cap;
 };
@@ -33,5 +34,7 @@ struct entry_place {
 struct entry_place log_events_place(const struct stream_spec *s, const bson_t *entry);
 // Adds the entry's watched events that follow the stream's start and whose times are from `from` to `until`, inclusive.
 void log_events_add(struct log_events *x, const bson_t *entry, uint64_t from, uint64_t until);
+// Returns the event, or a copy without its images if they have expired since it was added.
+const bson_t *log_event_expire_images(const struct log_events *x, const bson_t *event);
 
 #endif

@@ -4,9 +4,12 @@
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
+#include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/node/local.h"
 #include "common/node/streams/late_commits.h"
 #include "common/node/streams/log_events.h"
+#include "common/service/parameters/cluster_parameters.h"
 
 enum { MOST_BYTES = 1 << 20 };
 
@@ -20,12 +23,15 @@ struct log_stream {
   uint64_t next_ts; // that entry's events before this time have been read; 0 = none
   uint64_t read;    // all events up to this time have been returned
   struct late_commits *late;
+  struct arena *options_arena;
+  const bson_t *options; // the document of changeStreamOptions as of `options_index`, or NULL
+  uint64_t options_index;
   bool more; // the last fill() ended at the end of a window, before the end of the log
 };
 
 struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec) {
   struct log_stream *s = arena_zalloc(a, sizeof *s);
-  *s = (struct log_stream){.node = n, .spec = spec, .window = arena_child(a)};
+  *s = (struct log_stream){.node = n, .spec = spec, .window = arena_child(a), .options_arena = arena_child(a)};
   if (!spec->starts) spec->start = place_before(repl_last_applied(n->repl).ts + 1);
   s->late = late_commits_new(a, n, spec);
   return s;
@@ -113,12 +119,27 @@ static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *en
   return !f->stopped;
 }
 
+// Reads the options again only after an entry has been applied, because a stream calls this for each event.
+static void follow_expiry(struct log_stream *s) {
+  const struct stream_spec *spec = s->spec;
+  if (spec->before == IMAGES_OFF && spec->after != IMAGES_AVAILABLE && spec->after != IMAGES_REQUIRED) return;
+  uint64_t applied = repl_last_applied(s->node->repl).index;
+  if (applied != s->options_index) {
+    bson_value_t id = value_str(CHANGE_STREAM_OPTIONS);
+    arena_reset(s->options_arena);
+    if (!local_find_id(s->node, s->options_arena, "config." CLUSTER_PARAMETERS, &id, &s->options)) s->options = NULL;
+    s->options_index = applied;
+  }
+  s->events.expired_before_ms = images_expired_before_ms(s->options);
+}
+
 static bool fill(struct operation *op, struct log_stream *s, struct error *err) {
   struct filling f = {.op = op, .s = s, .ok = true, .err = err};
   uint64_t first, last;
   arena_reset(s->window);
   s->events = (struct log_events){.arena = s->window, .store = s->node->store, .spec = s->spec};
   s->at = 0;
+  follow_expiry(s);
   if (!s->next && !find_start(op, s, err)) return false;
   repl_log_bounds(s->node->repl, &first, &last);
   if (s->next < first) return lost(err);
@@ -136,7 +157,9 @@ bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, stru
   *event = NULL;
   for (bool empty = s->at == s->events.n; empty; empty = !s->events.n && s->more)
     if (!op_yield_if_due(op, err) || !fill(op, s, err)) return read_failed(err);
-  if (s->at < s->events.n) *event = s->events.list[s->at++];
+  if (s->at == s->events.n) return true;
+  follow_expiry(s); // An idle cursor can keep its events for a long time.
+  *event = log_event_expire_images(&s->events, s->events.list[s->at++]);
   return true;
 }
 
