@@ -56,7 +56,8 @@ ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
 # VOLUME names /data and not /data/db. An anonymous volume on /data/db would hide that part of a volume mounted on /data.
 VOLUME /data
 EXPOSE 27017 27018 27019
-HEALTHCHECK --interval=5s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
+# The check limits its own time, because it waits for a member that rebuilds indexes.
+HEALTHCHECK --interval=5s --start-period=60s --timeout=168h CMD ["/usr/lib/shardlet/image/health.sh"]
 ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]
 
@@ -116,7 +117,7 @@ RUN /usr/lib/shardlet/image/setup.sh \
 ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
 VOLUME /data
 EXPOSE 27017 27018 27019
-HEALTHCHECK --interval=5s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
+HEALTHCHECK --interval=5s --start-period=60s --timeout=168h CMD ["/usr/lib/shardlet/image/health.sh"]
 ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]
 

@@ -45,10 +45,10 @@ x-daemon: &daemon
     SHARDLET_MEMBER_OPTIONS: ${MEMBER_OPTIONS:-}
     SHARDLET_KEY_FILE: /var/lib/shardlet/key # generated if there is a password
   volumes: [&key "key:/var/lib/shardlet"]
-  healthcheck: # a router listens when it can work, a member when it has read its log; a disconnected container has no route
-    test: ["CMD-SHELL", "bash -c ': <>/dev/tcp/127.0.0.1/27017' && grep -q ^eth /proc/net/route"]
+  healthcheck:
+    test: ["CMD", "/usr/lib/shardlet/image/health.sh", "--listensOn", "27017"]
     interval: 10s
-    timeout: 10s # a busy machine takes its time to start the shell
+    timeout: 168h # the check limits its own time, because it waits for a member that rebuilds indexes
     retries: 3
     start_period: 60s
 

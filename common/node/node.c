@@ -5,6 +5,7 @@
 // order, and it ends every running command with InterruptedAtShutdown.
 #include "common/node/node.h"
 
+#include "common/base/breath.h"
 #include "common/base/clock.h"
 #include "common/base/durability.h"
 #include "common/base/compute.h"
@@ -221,13 +222,25 @@ static void gossip_out(void *ctx, bson_t *body) {
 
 // --- start ---
 
+static void hear_signals(void *loop) {
+  fiber_breathe(loop);
+}
+
+// The store may rebuild indexes for a long time without yielding, and SIGTERM must still end the process.
+static struct store *open_store(struct node *n, const struct store_options *o, struct error *err) {
+  breath = (struct breath){.pause = hear_signals, .ctx = n->loop};
+  struct store *s = store_open(o, err);
+  breath = (struct breath){0};
+  return s;
+}
+
 static bool open_data(struct operation *op, struct node *n, const struct node_options *o, struct error *err) {
   struct store_options store = {.dbpath = options_string(o->options, "dbpath", NULL),
                                 .role = n->program,
                                 .cache_bytes = (size_t)n->store_cache_kb * 1024,
                                 .read_log = repl_read_summary};
   n->own->dbpath = arena_strdup(n->own->arena, store.dbpath);
-  n->store = store_open(&store, err);
+  n->store = open_store(n, &store, err);
   if (!n->store) return false;
   n->own->documents = own_documents_open(store.dbpath, err);
   if (!n->own->documents) return false;

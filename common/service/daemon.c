@@ -35,6 +35,7 @@
 #include "common/service/options/option_table.h"
 #include "common/service/profiling/report.h"
 #include "common/service/start_note.h"
+#include "common/service/start_progress.h"
 
 struct process {
   const struct daemon *daemon;
@@ -87,6 +88,7 @@ static void write_run_file(struct process *p) {
 static void remove_own_files(const struct process *p) {
   if (p->pid_file) (void)unlink(p->pid_file);
   if (*p->run_file) (void)unlink(p->run_file);
+  start_progress_end();
 }
 
 static void stop_signals(struct process *p) {
@@ -208,8 +210,11 @@ static void log_start(struct arena *a, const struct process *p) {
 static void run_start(struct operation *op, void *arg) {
   struct process *p = arg;
   struct error err = {0};
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new(); // the start may reset the operation's arena
   log_start(op->arena, p);
+  start_progress_begin(a, (int)options_int(p->options, "port", 0));
   bool up = p->daemon->start(op, p->loop, p->options, &p->state, &err);
+  start_progress_end();
   if (!up || !write_pid_file(p, &err)) {
     // Log the error only to a file, because on standard output it would duplicate the message on stderr.
     if (options_has(p->options, "logpath")) log_error("CONTROL", "Cannot start", "error:e", &err);

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/service/start_progress.h"
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/locate.h"
@@ -78,7 +79,7 @@ static bool select_daemons(const struct command_line *line, struct uri *uri, str
 
 int command_ready(const char *name, struct command_line *line) {
   struct probe p = {0};
-  if (!select_daemons(line, &p.uri, &p.err) || !check_router_has_started(line, &p.err)) return print_error(&p.err);
+  if (!select_daemons(line, &p.uri, &p.err) || !check_daemon_has_started(line, &p.err)) return print_error(&p.err);
   log_set_verbosity(LOG_FATAL);
   (void)signal(SIGPIPE, SIG_IGN);
   struct loop *loop = loop_new();
@@ -86,5 +87,7 @@ int command_ready(const char *name, struct command_line *line) {
   (void)operation_start(loop, "ready", run, &p);
   loop_run(loop);
   loop_free(loop);
+  const char *starting = p.ready || options_has(line->options, "uri") ? NULL : start_progress_of_container(line->arena);
+  if (starting) (void)error_set(&p.err, ERR_HostUnreachable, "%s", starting);
   return p.ready ? 0 : print_error(&p.err);
 }

@@ -80,7 +80,9 @@ function toArguments(options, known) {
 function launch(words) {
   const child = /** @type {Child} */ (spawn(program(), words, { stdio: ['ignore', 'pipe', 'pipe'] }));
   let errors = '';
-  child.stderr.setEncoding('utf8').on('data', text => { errors += text; });
+  // The progress of a long start, such as the rebuild of an index, is shown at once.
+  const showProgress = (/** @type {string} */ line) => { process.stderr.write(`shardlet: ${line}`); return ''; };
+  child.stderr.setEncoding('utf8').on('data', text => { errors = (errors + text).replace(/^Still starting: .*\n/gm, showProgress); });
   return {
     child,
     /** Returns the text that has arrived since the last call. */

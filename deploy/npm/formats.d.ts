@@ -404,11 +404,11 @@ export interface ClusterEvent {
   at: number;
   /**
    * "ended" means that a daemon has exited, and "leads" means that a member has become primary. The end of a stall is "continued", and
-   * a cut from clients is "partitioned".
+   * a cut from clients is "partitioned". "starting" reports the progress of a member that takes long to start.
    */
   event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary'
     | 'delay' | 'lag' | 'held' | 'released' | 'adding' | 'added' | 'draining' | 'removed'
-    | 'partitioned' | 'reconnected' | 'stepped down' | 'stopping' | 'stopped' | 'stalled' | 'restart failed';
+    | 'partitioned' | 'reconnected' | 'stepped down' | 'stopping' | 'stopped' | 'stalled' | 'restart failed' | 'starting';
   /** The name of the daemon. */
   name: string;
   set: string;

@@ -125,18 +125,6 @@ static void note_applied(struct store *s, const struct db *d) {
   if (db_newest_entry(d) > s->replay_target) s->replay_target = db_newest_entry(d);
 }
 
-// Rebuilds the indexes whose keys were made by another version of a library, which happens after an upgrade or with a
-// copy of another member's file.
-static void renew_indexes(struct store_file *f) {
-  struct db *d = f->table.db;
-  if (!table_outdated(&f->table)) return;
-  log_info("STORAGE", "Rebuilding indexes whose keys were made by another version of the text search, ICU, S2 or PCRE2",
-           "file:s", d->path);
-  db_write(d);
-  table_renew(&f->table);
-  db_commit(d);
-}
-
 static bool load_range(struct store_file *f, struct error *err) {
   struct db *d = &f->own_db;
   if (!db_open(d, false, err)) return can_be_made_anew(f->store, d, f->created, err);
@@ -158,7 +146,7 @@ static bool load_range(struct store_file *f, struct error *err) {
     return false;
   }
   pending_rows_restore(&f->table);
-  renew_indexes(f);
+  file_renew_indexes(f);
   note_applied(f->store, d);
   store_opened(f->store, d);
   file_admit_duplicates(f);
@@ -175,7 +163,7 @@ bool file_load(struct store_file *f, const bson_t *definitions, struct error *er
   // drops them.
   if (!db_meta_blob(&f->store->internal, name).data) return true;
   if (!table_load(&f->table, err)) return false;
-  renew_indexes(f);
+  file_renew_indexes(f);
   file_admit_duplicates(f);
   return true;
 }

@@ -8,6 +8,7 @@
 
 #include "common/base/durability.h"
 #include "common/base/memory.h"
+#include "common/base/progress.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/files/read_ahead.h"
@@ -93,6 +94,7 @@ static int wal_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 
 
 static int wal_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at) {
   struct wal_file *w = wal_of(file);
+  progress_tick();
   int rc = write_waiting(w);
   return rc == SQLITE_OK ? w->real->pMethods->xRead(w->real, to, n, at) : rc;
 }
@@ -195,6 +197,7 @@ static int try_write(void *arg) {
 }
 
 static int patient_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 at) {
+  progress_tick();
   return room_await(patience_of(file)->path, try_write, &(struct writing){file, data, n, at});
 }
 
@@ -256,6 +259,7 @@ static int open_patient(sqlite3_vfs *lower, const char *path, sqlite3_file *file
 
 static int ahead_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at) {
   bool scans;
+  progress_tick();
   int rc = read_ahead(file, patience_of(file)->own->xRead, to, n, at, &scans);
   page_cache_note_read(to, scans);
   return rc;

@@ -5,11 +5,16 @@
 // looks a key up before it proposes a write.
 #include "common/store/tables/rebuild.h"
 
+#include "common/base/breath.h"
 #include "common/base/log.h"
+#include "common/base/progress.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 
-enum { MAX_LOGGED = 20 }; // documents for each index of a file
+enum {
+  MAX_LOGGED = 20, // documents for each index of a file
+  SLICE_DOCUMENTS = 1000,
+};
 
 static void log_conflict(const struct table *t, const struct table_index *i, struct arena *a, const bson_t *doc,
                          int32_t code) {
@@ -26,7 +31,9 @@ static int64_t fill(struct table *t, struct table_index *i, bool report) {
   int64_t conflicts = 0;
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(s, 1, INT64_MIN);
-  while (db_step(t->db, s)) {
+  for (int64_t done = 0; db_step(t->db, s); done++) {
+    progress_count(done, t->count);
+    breath_tick();
     struct key bytes = column_document(t->db, s);
     struct index_rows rows = {.index = i};
     struct index_keys keys;
@@ -43,7 +50,29 @@ static int64_t fill(struct table *t, struct table_index *i, bool report) {
   return conflicts;
 }
 
+// Fills a ready index as a new build would, in key order and with the compute threads, which is several times faster
+// than fill(). Returns false if the index rejects a document.
+static bool fill_sorted(struct table *t, struct table_index *i) {
+  int64_t done = 0;
+  i->ready = false;
+  for (i->built = (struct build_progress){0}; !i->built.done && !i->built.failed;) {
+    int64_t n = i->built.rows_to_write ? 0 : SLICE_DOCUMENTS;
+    table_build(t, i->id, i->built.up_to, n);
+    progress_count(done += n, t->count);
+    breath_pause_if_due();
+  }
+  i->ready = true;
+  bool complete = !i->built.failed;
+  i->built = (struct build_progress){0};
+  return complete;
+}
+
 static void rebuild(struct table *t, struct table_index *i) {
+  if (i->ready && !i->unique) {
+    table_reset_index(t, i, false);
+    i->rebuild_conflicts = 0;
+    if (fill_sorted(t, i)) return;
+  }
   table_reset_index(t, i, false);
   i->rebuild_conflicts = fill(t, i, true);
   if (!i->conflict || !i->ready) return; // a build that is in progress fails on the conflict
@@ -51,17 +80,43 @@ static void rebuild(struct table *t, struct table_index *i) {
   (void)fill(t, i, false);
 }
 
-bool table_outdated(const struct table *t) {
+static bool has_outdated_index(const struct table *t) {
   bool any = false;
   for (size_t i = 0; i < t->n_indexes; i++) any = any || t->indexes[i]->outdated;
   return any;
 }
 
-void table_renew(struct table *t) {
+// Returns a phrase such as " (file 2 of 5)", or "" if the collection has one file. A start loads the files by their ids.
+static const char *place_in_collection(struct arena *a, const struct store_file *f) {
+  struct db *catalog = &f->store->catalog;
+  sqlite3_stmt *s = db_prepare(catalog, "SELECT sum(id <= ?), count(*) FROM files WHERE uuid = ?");
+  sqlite3_bind_int64(s, 1, f->table.file);
+  bind_blob(s, 2, f->table.uuid, sizeof f->table.uuid);
+  bool has_several = db_step(catalog, s) && sqlite3_column_int(s, 1) > 1;
+  const char *text =
+      has_several ? arena_printf(a, " (file %d of %d)", sqlite3_column_int(s, 0), sqlite3_column_int(s, 1)) : "";
+  sqlite3_finalize(s);
+  return text;
+}
+
+void file_renew_indexes(struct store_file *f) {
+  struct table *t = &f->table;
+  if (!has_outdated_index(t)) return;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  const char *place = place_in_collection(a, f);
+  log_info("STORAGE", "Rebuilding indexes whose keys were made by another version of the text search, ICU, S2 or PCRE2",
+           "namespace:s file:s", f->core->ns, t->db->path);
   for (size_t n = 0; n < t->n_indexes; n++) {
-    if (t->indexes[n]->outdated) rebuild(t, t->indexes[n]);
+    struct table_index *i = t->indexes[n];
+    if (!i->outdated) continue;
+    progress_begin(
+        arena_printf(a, "rebuilding the index %.200s of %s%s", doc_str(i->spec, "name", ""), f->core->ns, place));
+    db_write(t->db);
+    rebuild(t, i);
   }
   t->changed = true;
+  db_commit(t->db);
+  progress_end();
 }
 
 static bool lacks_duplicates(const struct table_index *i) {

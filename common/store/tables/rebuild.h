@@ -1,10 +1,15 @@
-// Handles the duplicates that another version of a library has caused in unique indexes.
+// Rebuilds the indexes whose keys were made by another version of a library, and handles the duplicates that this causes.
 #ifndef SHARDLET_STORE_REBUILD_H
 #define SHARDLET_STORE_REBUILD_H
 
 #include "common/store/store.h"
 
 struct store_file;
+
+// Rebuilds the outdated indexes of a file that has just been loaded, and reports its progress (common/base/progress.h).
+// One transaction stores the keys together with their version, so an interruption loses only the work on this file.
+// Does not yield.
+void file_renew_indexes(struct store_file *f);
 
 // Rebuilds each ready index of an active file whose keys depend on a library and that has met a duplicate. A primary
 // with another version of the library can accept such a document. Call it after a document is written, an index becomes

@@ -218,7 +218,8 @@ static void write_definitions(const struct table *t, bson_t *out) {
     BSON_APPEND_BINARY(row, "traits", BSON_SUBTYPE_BINARY, (const uint8_t *)&i->traits, sizeof i->traits);
     BSON_APPEND_INT64(row, "entries", i->entries);
     BSON_APPEND_INT64(row, "bytes", i->key_bytes);
-    if (*i->key_version) BSON_APPEND_UTF8(row, "keyVersion", i->key_version);
+    const char *key_version = i->outdated ? "outdated" : i->key_version; // Old keys must never count as new.
+    if (*key_version) BSON_APPEND_UTF8(row, "keyVersion", key_version);
     if (i->rebuild_conflicts) BSON_APPEND_INT64(row, "rebuildConflicts", i->rebuild_conflicts);
     if (i->pending.first_rid) BSON_APPEND_INT64(row, "firstPending", i->pending.first_rid);
     if (i->buffered.last) {

@@ -40,7 +40,7 @@ struct table_index {
   const bson_t *spec;
   struct index_form form;
   bool unique;
-  bool outdated;               // its keys were made by another version of a library: table_renew() rebuilds it
+  bool outdated;               // its keys were made by another version of a library (rebuild.h)
   const char *key_version;     // index_form_key_version()
   int64_t rebuild_conflicts;   // documents that the last rebuild found to violate the index
   bool checked_distinct;       // these duplicates are known to be gone, and no write has added one; not stored
@@ -99,9 +99,6 @@ void table_remove_index(struct table *t, uint32_t id);
 void table_index_ready(struct table *t, uint32_t id); // Also writes all rows that the build has buffered.
 void table_set_shard_key(struct table *t, const bson_t *key);
 
-// table_outdated() returns true if an index is outdated. table_renew() must then rebuild it before any other use.
-bool table_outdated(const struct table *t);
-void table_renew(struct table *t);
 // Replaces the rows of an index with an empty table. If `duplicates` is true, several documents can have the same key
 // even if the index is unique.
 void table_reset_index(struct table *t, struct table_index *i, bool duplicates);

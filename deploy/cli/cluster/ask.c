@@ -13,6 +13,7 @@
 #include "common/bson/doc.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/control/user_commands.h"
+#include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
@@ -43,22 +44,47 @@ static bool send_request(int fd, const bson_t *request) {
   return ok;
 }
 
-static const char *receive_line(struct arena *a, int fd) {
-  __attribute__((cleanup(buf_cleanup))) struct buf line = {0};
+// Returns the next line, and keeps what follows it in `received`.
+static const char *receive_line(struct arena *a, int fd, struct buf *received) {
   char chunk[8192];
-  errno = ECONNRESET; // if the launcher closes the connection
-  for (ssize_t n; (n = read(fd, chunk, sizeof chunk)) > 0;) {
-    const char *end = memchr(chunk, '\n', (size_t)n);
-    buf_add(&line, chunk, end ? (size_t)(end - chunk) : (size_t)n);
-    if (end) return arena_strdup(a, buf_str(&line));
+  const uint8_t *end;
+  while (!(end = received->len ? memchr(received->data, '\n', received->len) : NULL)) {
+    errno = ECONNRESET; // if the launcher closes the connection
+    ssize_t n = read(fd, chunk, sizeof chunk);
+    if (n <= 0) return NULL;
+    buf_add(received, chunk, (size_t)n);
   }
-  return NULL;
+  size_t n = (size_t)(end - received->data);
+  const char *line = arena_strndup(a, (const char *)received->data, n);
+  memmove(received->data, end + 1, received->len -= n + 1);
+  return line;
+}
+
+// Returns false if the line is not an event. Prints the event if it shows the progress of a starting member.
+static bool take_event(struct arena *a, const char *line) {
+  bson_t *event = bson_new_from_json((const uint8_t *)line, -1, NULL);
+  bool is_event = event && !doc_has(event, "ok");
+  if (is_event && !strcmp(doc_str(event, "event", ""), PROGRESS_EVENT))
+    (void)fprintf(stderr, PROGRESS_PREFIX "%s\n", text_plain(a, doc_str(event, "text", "")));
+  bson_destroy(event);
+  return is_event;
+}
+
+// Returns the reply's line. A request that starts members can take long, so the client watches the events meanwhile.
+static const char *exchange_lines(struct arena *a, int fd, const bson_t *request) {
+  __attribute__((cleanup(buf_cleanup))) struct buf received = {0};
+  const char *name = doc_str(request, "do", ""), *line;
+  bool watches = !strcmp(name, "revive") || !strcmp(name, "restart");
+  if (watches && !(send_request(fd, doc_of_str(a, "do", "watch")) && receive_line(a, fd, &received))) return NULL;
+  if (!send_request(fd, request)) return NULL;
+  while ((line = receive_line(a, fd, &received)) && watches && take_event(a, line)) continue;
+  return line;
 }
 
 const char *launcher_request(struct arena *a, const char *folder, const bson_t *request, const bson_t **reply,
                              struct error *err) {
   int fd = open_control(folder);
-  const char *line = fd >= 0 && send_request(fd, request) ? receive_line(a, fd) : NULL;
+  const char *line = fd >= 0 ? exchange_lines(a, fd, request) : NULL;
   const char *cause = line ? "the reply is not JSON" : strerror(errno);
   if (fd >= 0) (void)close(fd);
   bson_t *parsed = line ? bson_new_from_json((const uint8_t *)line, -1, NULL) : NULL;

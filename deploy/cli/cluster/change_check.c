@@ -3,6 +3,7 @@
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/growth.h"
 #include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/cluster/start_wait.h"
 #include "deploy/cli/cluster/survey.h"
 
 // The only member of a set is named like the set until a growth renames its directory.

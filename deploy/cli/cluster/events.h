@@ -4,6 +4,11 @@
 
 #include "deploy/cli/cluster/fleet.h"
 
+// The event for the progress of a starting member, and the beginning of its line on standard error. The npm package
+// recognizes that beginning.
+#define PROGRESS_EVENT "starting"
+#define PROGRESS_PREFIX "Still starting: "
+
 // `what` is one of the events of ClusterEvent in deploy/npm/formats.d.ts.
 void event_say(struct fleet *f, const char *what, const struct member *about, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));

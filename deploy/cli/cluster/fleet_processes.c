@@ -11,6 +11,7 @@
 #include "common/net/remote/links.h"
 #include "common/net/server/cut.h"
 #include "common/service/faults/fault_timers.h"
+#include "common/service/start_progress.h"
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/daemon_command.h"
 #include "deploy/cli/cluster/diagnostics.h"
@@ -79,6 +80,7 @@ void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *
     int how;
     if (!m->pid || waitpid(m->pid, &how, WNOHANG) != m->pid) continue;
     m->how = how;
+    start_progress_forget_child(m->port);
     // These faults end with the process.
     fault_timer_cancel((struct fault_key){"pause", .owner = m});
     fault_timer_cancel((struct fault_key){"cut", .owner = m});

@@ -11,6 +11,7 @@
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/process_records.h"
 #include "deploy/cli/cluster/set_page.h"
+#include "deploy/cli/cluster/start_wait.h"
 #include "deploy/cli/watch/status_report.h"
 
 static const bson_t *member_row(struct arena *a, const struct evidence *e, const struct roster_daemon *d) {
@@ -67,6 +68,8 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
     d->responds =
         !is_failure(d->state); // The launcher's commands keep waiting for a slow process, but a status does not.
     intact &= !m->failed;
+    const char *progress = member_progress_text(a, m);
+    if (progress) bson_array_add_str(&notes, progress);
   }
   evidence_add_roster(e, r, now_ms);
   for (size_t i = 0; i < r->all.n; i++)

@@ -29,6 +29,7 @@
 #include "deploy/cli/cluster/recovery.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/set_page.h"
+#include "deploy/cli/cluster/start_wait.h"
 #include "deploy/cli/cluster/stored_settings.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/child.h"

@@ -11,11 +11,10 @@
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
-#include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/process_records.h"
 
-enum { REPLY_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000, START_MS = 60000, START_POLL_MS = 5 };
+enum { REPLY_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000 };
 
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m) {
   struct error ignored;
@@ -23,23 +22,6 @@ bool member_answers(struct operation *op, struct fleet *f, const struct member *
   bson_t *body = doc_of_int32(op->arena, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS, .probe = true};
   return member_reachable(m) && remote_call(op, f->remotes, m->host, &command, &reply, &ignored);
-}
-
-bool member_await(struct operation *op, const struct member *m, struct error *err) {
-  struct fleet *f = m->set->fleet;
-  int64_t until = loop_now_ms(op->loop) + START_MS;
-  while (!member_answers(op, f, m)) {
-    if (!m->pid) {
-      const char *said = file_text(op->arena, arena_printf(op->arena, "%s.out", m->name));
-      return error_set(err, ERR_OperationFailed, "%s\n%s did not start. See %s/%s.log.", said ? said : "", m->name,
-                       f->settings.shown, m->name);
-    }
-    if (loop_now_ms(op->loop) > until)
-      return error_set(err, ERR_OperationFailed, "%s did not respond within %d seconds. See %s/%s.log.", m->name,
-                       START_MS / 1000, f->settings.shown, m->name);
-    if (!op_sleep(op, START_POLL_MS, err)) return false;
-  }
-  return true;
 }
 
 static bool call_daemon(struct operation *op, void *ctx, const char *host, bool is_router,

@@ -18,8 +18,6 @@ bool member_is_unready(const struct member *m, const char *state);
 // that is cut from the majority does not count, because it is about to step down.
 struct member *set_leader(struct operation *op, struct fleet *f, struct set *set);
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m);
-// Waits until a daemon that was just started responds. Fails if it exits, or after a minute.
-bool member_await(struct operation *op, const struct member *m, struct error *err);
 // Waits up to ten seconds until each running set has a primary. A timeout is not an error, because a user must be able
 // to start a damaged set in order to repair it.
 bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *err);

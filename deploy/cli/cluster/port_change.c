@@ -13,6 +13,7 @@
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/restart.h"
+#include "deploy/cli/cluster/start_wait.h"
 #include "deploy/cli/cluster/stored_addresses.h"
 #include "deploy/cli/cluster/survey.h"
 

@@ -6,6 +6,7 @@
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/cluster/start_wait.h"
 
 enum {
   START_MS = 30000,
@@ -85,19 +86,15 @@ bool routers_start(struct operation *op, struct fleet *f, struct error *err) {
 }
 
 bool member_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
-  struct error ignored;
   if (is_router(m) && f->routers_wait)
     return error_set(err, ERR_IllegalOperation, "The routers will start by themselves when %s.",
                      routers_wait_text(op->arena, f));
   bool blocked = is_router(m) && !routers_can_start(op, f);
   if (m->pid) return true; // another request has started it meanwhile
   if (!member_start(f, m, err)) return false;
-  const pid_t pid = m->pid;
-  int64_t until = loop_now_ms(op->loop) + (blocked ? BLOCKED_START_MS : START_MS);
-  while (m->pid == pid && !member_answers(op, f, m) && loop_now_ms(op->loop) < until) {
-    if (!op_sleep(op, LOOK_AGAIN_MS, &ignored)) break;
-  }
-  if (m->pid != pid) {
+  enum start_outcome outcome = member_wait_for_start(op, m, blocked ? BLOCKED_START_MS : START_MS, err);
+  if (outcome == START_FAILED) return false;
+  if (outcome == START_EXITED) {
     const char *said = file_text(op->arena, arena_printf(op->arena, "%s.out", m->name));
     return error_set(err, ERR_OperationFailed, "%s did not start: %s. See %s/%s.log.", m->name, said ? said : "",
                      f->settings.shown, m->name);

@@ -4,19 +4,23 @@
 #include "common/net/remote/cluster_id.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/start_note.h"
+#include "common/service/start_progress.h"
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/locate.h"
 
 enum { REPLY_MS = 2500 };
 
-const char *starting_router_text(const struct command_line *line) {
-  const char *awaited = locate_is_implicit(line) ? start_note_read(line->arena) : NULL;
+const char *starting_daemon_text(const struct command_line *line) {
+  if (!locate_is_implicit(line)) return NULL;
+  const char *member = start_progress_of_container(line->arena);
+  if (member) return member;
+  const char *awaited = start_note_read(line->arena);
   if (!awaited) return NULL;
   return arena_printf(line->arena, "The router in this container does not listen yet. It is waiting for %s.", awaited);
 }
 
-bool check_router_has_started(const struct command_line *line, struct error *err) {
-  const char *text = starting_router_text(line);
+bool check_daemon_has_started(const struct command_line *line, struct error *err) {
+  const char *text = starting_daemon_text(line);
   return !text || error_set(err, ERR_HostUnreachable, "%s", text);
 }
 
@@ -54,7 +58,7 @@ static void probe(struct operation *op, size_t i, void *ctx) {
 void explain_no_router(struct operation *op, const struct command_line *line, struct error *err) {
   struct config_servers c = {0};
   struct error cause = *err;
-  if (!check_router_has_started(line, err) || !error_is_network(cause.code)) return;
+  if (!check_daemon_has_started(line, err) || !error_is_network(cause.code)) return;
   if (!locate_bypasses_launcher(line))
     (void)error_set(err, cause.code, "No address of the cluster responds, and '%s' shows why. %s",
                     user_command(op->arena, "status"), cause.message);

@@ -258,7 +258,7 @@ int command_requests(const char *name, struct command_line *line) {
   struct command c = {line, {.arena = line->arena, .ctx = &c}};
   struct filter filter = {options_string(line->options, "app", NULL), options_has(line->options, "failed")};
   const char *since = options_string(line->options, "since", NULL);
-  if ((!since || parse_since(since, &filter.since_ms, &c.err)) && check_router_has_started(line, &c.err) &&
+  if ((!since || parse_since(since, &filter.since_ms, &c.err)) && check_daemon_has_started(line, &c.err) &&
       feed_locate(&c.feed, line, &c.err))
     feed_run(&c.feed, fetch_once);
   if (!c.list) return print_error(&c.err);

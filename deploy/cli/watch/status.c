@@ -100,7 +100,7 @@ static const bson_t *member_row(struct arena *a, const struct status *s, const s
 
 static const bson_t *describe(struct arena *a, struct status *s) {
   const struct evidence *e = s->feed.evidence;
-  const char *starting = starting_router_text(s->line);
+  const char *starting = starting_daemon_text(s->line);
   struct bson_array members = {.bson = arena_bson(a)};
   bson_t *status = arena_bson(a);
   bool lacks_router = false;
@@ -123,7 +123,7 @@ int command_status(const char *name, struct command_line *line) {
   struct arena *a = line->arena;
   struct status s = {.line = line, .feed = {.arena = a, .ctx = &s}, .notes = {arena_bson(a)}};
   if (!locate_bypasses_launcher(line))
-    return check_router_has_started(line, &s.err) ? ask_status(name, line) : print_error(&s.err);
+    return check_daemon_has_started(line, &s.err) ? ask_status(name, line) : print_error(&s.err);
   if (feed_locate(&s.feed, line, &s.err)) feed_run(&s.feed, fetch);
   if (!s.ok) return print_error(&s.err);
   const struct daemon_state *observer = s.feed.evidence->observer;

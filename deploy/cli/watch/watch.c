@@ -299,7 +299,7 @@ int command_watch(const char *name, struct command_line *line) {
   int code = game_day_prepare(&w->game_day, line);
   if (code) return code;
   if (!feed_locate(&w->feed, line, &err)) {
-    (void)check_router_has_started(line, &err);
+    (void)check_daemon_has_started(line, &err);
     return print_error(&err);
   }
   feed_run(&w->feed, run);

@@ -80,7 +80,8 @@ spec:
             - --setParameter=realisticFailures={{ $.Values.realistic }}
             {{- end }}
           ports: [{name: mongodb, containerPort: 27017}]
-          # The startup probe only polls faster. No probe restarts a daemon, because that repairs no replica set.
+          # The startup probe only polls faster. No probe restarts a daemon, because that repairs no replica set,
+          # and a member can take any time to rebuild its indexes. The probe's output then shows its progress.
           startupProbe:
             exec: {command: [shardlet, ready]}
             periodSeconds: 1
