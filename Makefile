@@ -70,13 +70,8 @@ WARNINGS := -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werr
 	-Wno-missing-field-initializers $(NO_WARNINGS)
 # On arm64, -fno-plt would give the static program more GOT entries than Debian's glibc can address.
 NO_PLT := $(if $(filter amd64,$(ARCHITECTURE)),-fno-plt)
-# Debian 12's GCC compiles the images and the cross builds, and it lacks some keywords of C23. See tests/image-compiler.sh.
-ifeq ($(COMPILER_VERSION),12)
-C_STANDARD := -std=gnu2x -include stdbool.h -include stdalign.h -Dthread_local=_Thread_local -Dstatic_assert=_Static_assert
-else
 # Without the second option, gcc lets `= {0}` clear only the first member of a union.
 C_STANDARD := -std=gnu23 $(if $(IS_CLANG),,-fzero-init-padding-bits=unions)
-endif
 # -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
 CFLAGS_ALL := $(C_STANDARD) -pipe $(WARNINGS) -fno-omit-frame-pointer $(NO_PLT) -ffp-contract=off \
 	-D_GNU_SOURCE -I. $(FETCHED_CFLAGS) $(shell $(PKG_CONFIG) --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
@@ -241,7 +236,7 @@ lint-quick: lint-deps
 # scripts.sh uses only one core, so it runs beside tidy.sh.
 lint: lint-quick
 	$(Q)$(MAKE) --no-print-directory -s fetch
-	$(Q)echo tests/tidy.sh tests/scripts.sh tests/image-compiler.sh | xargs -P 2 -n 1 bash
+	$(Q)echo tests/tidy.sh tests/scripts.sh | xargs -P 2 -n 1 bash
 lint-chart:
 	$(Q)tests/release/kubernetes/lint.sh
 
@@ -262,13 +257,11 @@ bench-mongodb: deps
 TOOL_FLAGS = -D_GNU_SOURCE -DPAGE_FILES= -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
 	$(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') \
 	$(MONGOC_CFLAGS)
-.PHONY: version print-tool-flags print-standard
+.PHONY: version print-tool-flags
 version:
 	@echo $(VERSION)
 print-tool-flags:
 	@echo $(filter -W%,$(CFLAGS_ALL)) $(TOOL_FLAGS)
-print-standard:
-	@echo $(C_STANDARD)
 compile_commands.json: $(FETCHED)
 	$(Q)find $(LAYERS) $(DAEMONS) deploy/release tests -name node_modules -prune -o \( -name '*.c' -o -name '*.cc' \) -print | \
 	  sort | deploy/compile-commands.sh $(CC) $(filter -W%,$(CFLAGS_ALL)) $(TOOL_FLAGS) >$@

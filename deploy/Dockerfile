@@ -12,16 +12,28 @@
 ARG TOOLS_IMAGE=mongo:7.0-jammy
 
 # The builder without BuildKit does not define BUILDPLATFORM. It takes "linux" to mean the machine's own processor.
+FROM --platform=${BUILDPLATFORM:-linux} mambaorg/micromamba:2.9.0 AS micromamba
+
+# Debian 12 has S2 as a package, which saves compiling it. GCC 16 comes from conda-forge, because Debian has it only in the
+# testing suite, which keeps changing.
 # The layers are ordered by how rarely their files change, so that a changed source file repeats no library.
 FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS libraries
 WORKDIR /src
-# Every user builds this image, so it must not depend on Debian's testing suite, which alone has GCC 16.
-ENV MINIMUM_GCC=12
+ENV PATH=/opt/gcc/bin:$PATH
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+# Behind a proxy that re-signs TLS connections, put its certificates into deploy/image/extra-ca.pem or into the argument.
+COPY deploy/image/follow-archive.sh deploy/image/install-gcc.sh deploy/image/extra-ca.pe[m] /tmp/
+ARG EXTRA_CA_CERTIFICATES=""
+RUN bash /tmp/follow-archive.sh && mkdir -p /usr/local/share/ca-certificates \
+  && printf '%s\n' "$EXTRA_CA_CERTIFICATES" | awk 1 - $(find /tmp -name extra-ca.pem) >/usr/local/share/ca-certificates/extra.crt \
+  && (apt-get install -y --no-install-recommends ca-certificates >/tmp/log 2>&1 || (cat /tmp/log; exit 1)) \
+  && bash /tmp/install-gcc.sh /opt/gcc
 COPY deploy/install-packages.sh deploy/check-system.sh deploy/
 COPY deploy/libraries/ deploy/libraries/
-COPY deploy/image/follow-archive.sh /tmp/
-RUN chmod +x deploy/*.sh && bash /tmp/follow-archive.sh && deploy/install-packages.sh
+RUN chmod +x deploy/*.sh && deploy/install-packages.sh
 ARG TARGETARCH
+# This installs the cross compiler if the target is another processor.
+RUN bash /tmp/install-gcc.sh /opt/gcc $TARGETARCH
 # For example --build-arg MAKE_ARGUMENTS="JOBS=2 CFLAGS=-O1". The default equals the value that compose.yaml passes,
 # because an unset argument would have a cache of its own.
 ARG MAKE_ARGUMENTS=""
@@ -63,7 +75,6 @@ CMD ["cluster"]
 
 # mongosh is JavaScript, so only Node.js depends on the processor. Debian 12's Node.js is too old for mongosh's driver.
 FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS mongosh
-# Behind a proxy that re-signs TLS connections, put its certificates into deploy/image/extra-ca.pem or into the argument.
 COPY deploy/image/follow-archive.sh deploy/image/install-mongosh.sh deploy/image/prepare-lock.cjs \
   deploy/image/package.json deploy/image/package-lock.json deploy/image/extra-ca.pe[m] /src/
 ARG TARGETARCH

@@ -32,7 +32,10 @@ absent=$(missing_requirements "$group" | cut -d' ' -f1 | sort -u)
 wanted=$absent
 # These releases have the required version of S2, which saves compiling it.
 [[ $group == node || ($suite != bookworm && $suite != noble) ]] || wanted+=" libs2-dev"
-[[ $group != cross ]] || wanted+=" gcc-${2//_/-} g++-${2//_/-} debian-archive-keyring"
+if [[ $group == cross ]]; then
+  wanted+=" debian-archive-keyring"
+  has_cross_compiler "$2" || wanted+=" gcc-${2//_/-} g++-${2//_/-}"
+fi
 # A mirror can redirect curl to HTTPS.
 [[ $absent != *curl* ]] || wanted+=" ca-certificates"
 
@@ -66,6 +69,11 @@ install_missing() {
   apt install --no-install-recommends "${missing[@]}"
 }
 
-# After a failure, check-system.sh decides whether the build can continue. It does not check the cross compiler.
-[[ ${#missing[@]} -eq 0 ]] || install_missing || [[ $group != cross ]] || exit 1
+# After a failure, the checks below decide whether the build can continue.
+[[ ${#missing[@]} -eq 0 ]] || install_missing || true
+if [[ $group == cross ]] && ! has_cross_compiler "$2"; then
+  echo "A cross build needs $2-gcc 15 or newer, with C++. Set ARCHITECTURES to this machine's architecture," >&2
+  echo "or build with Docker and --platform. See deploy/docs/install.md." >&2
+  exit 1
+fi
 [[ -z $absent ]] || "$here/check-system.sh" "$group"

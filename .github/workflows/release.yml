@@ -12,27 +12,24 @@ jobs:
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    container:
-      image: debian:bookworm
-      options: --init
-    env:
-      MINIMUM_GCC: 12 # the packages have the same compiler and libraries as the images
     steps:
-      - run: apt-get update -q && apt-get install -q -y --no-install-recommends make npm ca-certificates
       - uses: actions/checkout@v7
       - name: Check that the tag names the version
         run: test "$GITHUB_REF_NAME" = "v$(make -s version)"
-      - name: Build the tarballs and packages
+      - name: Build the tarballs and packages with the compiler and the libraries of the images
         run: |
-          make release
-          make package ARCHITECTURES="amd64 arm64"
-          mv build/*.deb build/release/
           for architecture in amd64 arm64; do
-            file=$(cd deploy && ARCHITECTURES=$architecture npm pack --silent)
-            mv "deploy/$file" "build/release/${file%.tgz}-npm-$architecture.tgz"
+            build="docker build -f deploy/Dockerfile --platform linux/$architecture"
+            $build --target tarball --output build/release .
+            $build --target deb --output build/release .
+            $build --target npm --output build/npm .
+            mv build/npm/*.tgz "build/release/shardlet-${GITHUB_REF_NAME#v}-npm-$architecture.tgz"
           done
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - name: Test the x86-64 tarball
-        run: tests/release/packages/release.sh
+        run: PREBUILT=1 tests/release/packages/release.sh
       - uses: actions/upload-artifact@v7
         with:
           name: packages

@@ -57,10 +57,10 @@ PKG_CONFIG := PKG_CONFIG_SYSROOT_DIR=$(SYSROOT) PKG_CONFIG_LIBDIR=$(SYSROOT)/usr
 TOOL_PREFIX := $(TRIPLET)-
 FETCHED += $(CACHE)/root/packages.txt
 FETCHED_CFLAGS += $(SYSROOT_FLAGS)
-# The program is linked with this glibc, which has the security updates that the cross compiler's copy lacks.
+# The program is linked with this glibc, which has Debian's security updates. Its headers include those of the kernel.
 $(CACHE)/root/packages.txt: deploy/libraries/requirements.txt
 	$(Q)rm -rf $(@D)
-	$(Q)deploy/libraries/fetch-binary.sh $(SUITE) $(ARCHITECTURE) $(@D) $(DISTRIBUTION_PACKAGES)
+	$(Q)deploy/libraries/fetch-binary.sh $(SUITE) $(ARCHITECTURE) $(@D) $(DISTRIBUTION_PACKAGES) linux-libc-dev
 else
 SYSTEM_PACKAGES += $(DISTRIBUTION_PACKAGES)
 endif

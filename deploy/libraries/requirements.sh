@@ -12,7 +12,12 @@ command -v "${compiler[0]}" >/dev/null || compiler=(gcc)
 
 has_program() { command -v "$1" >/dev/null; }
 has_compiler() {
-  "${compiler[@]}" -x "${1%>=*}" -E - <<<"#if __GNUC__ < ${MINIMUM_GCC:-${1#*>=}} && __clang_major__ < 22"$'\n#error\n#endif'
+  "${compiler[@]}" -x "${1%>=*}" -E - <<<"#if __GNUC__ < ${1#*>=} && __clang_major__ < 22"$'\n#error\n#endif'
+}
+# has_cross_compiler TRIPLET: accepts GCC 15, because it is the first version with #embed.
+has_cross_compiler() {
+  local compiler=("$1-gcc")
+  has_compiler 'c++>=15' >/dev/null 2>&1
 }
 has_header() { "${compiler[@]}" -x c -E -include "$1" /dev/null; }
 has_module() { pkg-config --exists "${1/>=/ >= }"; }

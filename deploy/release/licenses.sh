@@ -54,7 +54,8 @@ MPFR, Nettle, libmicrohttpd and libseccomp are under the LGPL. To link shardlet 
 that version and run "make static" in shardlet's source tree. raft is under the LGPL with an exception for static linking.
 
 A version without a Debian revision means the package's upstream archive, without Debian's patches. The file
-deploy/libraries/sources.txt in shardlet's source tree has the checksums of these archives.
+deploy/libraries/sources.txt in shardlet's source tree has the checksums of these archives. The exception is gcc, which stands
+for the compiler's runtime libraries. Its source code is at gcc.gnu.org.
 
 END
   cut -d' ' -f1,2 <<<"$packages"

@@ -64,7 +64,7 @@ image-files: $(COMBINED)
 	$(Q)mkdir -p $(IMAGE_FILES)/bin
 	$(Q)$(CC) $(LDFLAGS) $(PROGRAM_LDFLAGS) $(IMAGE_LDFLAGS) -s -o $(IMAGE_FILES)/bin/shardlet $(COMBINED) $(WITHOUT_GNUTLS) \
 	  -Wl,-Bstatic $(filter-out $(IMAGE_SHARED_LIBS),$(STATIC_LIBS)) -Wl,-Bdynamic $(S2_LIBS) $(IMAGE_SHARED_LIBS)
-	$(Q)deploy/release/shared-libraries.sh $(IMAGE_FILES)/bin/shardlet $(IMAGE_FILES)/lib
+	$(Q)deploy/release/shared-libraries.sh $(IMAGE_FILES)/bin/shardlet $(IMAGE_FILES)/lib "$(CC)"
 	$(call write_licenses,$(IMAGE_FILES)/licenses,libs2-dev)
 endif
 

@@ -101,6 +101,18 @@ test('a compiler that is too old is named with its version', () => {
   assert.match(stderr, DOCKER);
 });
 
+test("a cross build installs Debian's compiler only if it has none, and rejects one that is too old", () => {
+  const system = systemWithout(NEW_DEBIAN), cross = () => install(system, '--cross', 'aarch64-linux-gnu');
+  system.stub('aarch64-linux-gnu-gcc', 'exit 1');
+  const { status, stderr } = cross();
+  assert.equal(status, 1);
+  assert.match(stderr, /needs aarch64-linux-gnu-gcc 15 or newer[^]*Docker/);
+  assert.match(installed(system), / gcc-aarch64-linux-gnu g\+\+-aarch64-linux-gnu/);
+  system.stub('aarch64-linux-gnu-gcc');
+  assert.equal(cross().status, 0);
+  assert.equal(installed(system), 'debian-archive-keyring');
+});
+
 test("Ubuntu's snap of Chromium is not installed", () => {
   const system = systemWithout(UBUNTU);
   assert.match(install(system, '--release').stderr, /CHROMIUM=PATH/);

@@ -4,6 +4,11 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 build=${BUILD:-build}
 
+# Debian's stable releases have no cross compiler that is new enough, so use the one of the images if possible.
+if [[ $(dpkg --print-architecture) != arm64 ]] && command -v micromamba >/dev/null; then
+  deploy/image/install-gcc.sh "$build/gcc" arm64
+  PATH=$(realpath "$build/gcc/bin"):$PATH
+fi
 make --no-print-directory -s static BUILD="$build" ARCHITECTURES=arm64
 [[ $(dpkg --print-architecture) == arm64 ]] || build+=/arm64
 

@@ -4,6 +4,8 @@
 # and /tmp.
 #
 #   tests/release/packages/release.sh [SUBJECT...]   the default subjects need the linked libraries and the time zones; all: every subject
+#
+# PREBUILT=1 tests the tarball that is already in build/release.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 if [[ $EUID -eq 0 && -z ${OWN_MOUNTS:-} ]] && unshare --mount true 2>/dev/null; then OWN_MOUNTS=1 exec unshare --mount "$0" "$@"; fi
@@ -12,7 +14,9 @@ if [[ $EUID -eq 0 && -z ${OWN_MOUNTS:-} ]] && unshare --mount true 2>/dev/null; 
 build=${BUILD:-build}
 fail() { echo "FAILED  $*" >&2 && exit 1; }
 
-make --no-print-directory -s release BUILD="$build" ARCHITECTURES="$(dpkg --print-architecture)"
+if [[ -z ${PREBUILT:-} ]]; then
+  make --no-print-directory -s release BUILD="$build" ARCHITECTURES="$(dpkg --print-architecture)"
+fi
 (cd "$build/release" && sha256sum --check --quiet SHA256SUMS)
 name=shardlet-$(make --no-print-directory -s version)-linux-$(uname -m | sed s/aarch64/arm64/)
 [[ $(stat -c %s "$build/release/$name.tar.gz") -le 25000000 ]] || fail "the tarball is larger than 25 MB"
