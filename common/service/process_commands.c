@@ -119,6 +119,7 @@ static bool build_info_run(struct request *r, bson_t *reply, struct error *err) 
   BSON_APPEND_UTF8(reply, "javascriptEngine", "quickjs");
   BSON_APPEND_UTF8(reply, "sysInfo", "deprecated");
   append_version_array(reply);
+  BCON_APPEND(reply, "buildEnvironment", "{", "cc", BCON_UTF8(shardlet_compiler), "}");
   BSON_APPEND_INT32(reply, "bits", 64);
   BSON_APPEND_BOOL(reply, "debug", false);
   BSON_APPEND_INT32(reply, "maxBsonObjectSize", DOC_MAX_BYTES);

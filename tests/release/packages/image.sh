@@ -202,6 +202,7 @@ case_libraries() {
   start "$full" mongod
   prints '1 1' 'const p = {type: "Point", coordinates: [2, 48]}; db.c.createIndex({p: "2dsphere"}); db.c.insertOne({p});
     print(db.c.find({p: {$near: {$geometry: p}}}).itcount(), db.c.find({$where: "this.p"}).itcount())'
+  prints 'GCC 16.' 'db.serverBuildInfo().buildEnvironment.cc'
   maps=$(docker exec --user shardlet "$name" cat /proc/1/maps)
   ! grep -v /usr/lib/shardlet/lib/ <<<"$maps" | grep '\.so' || fail "the server has loaded a library of the base image"
 }
