@@ -118,17 +118,17 @@ all: $(foreach d,$(DAEMONS),$(call program,$(d)))
 # Libraries of one daemon alone.
 LIBS_mongos := -lmicrohttpd
 LIBS_deploy/cli := -larchive -llzma -lmicrohttpd
-# The assembler embeds the live view's page, so a compiler's cache would not notice its changes.
-PAGE_FILES := $(sort $(wildcard $(addprefix common/tools/live_view/page/*.,html css js)))
-$(BUILD)/obj/common/tools/live_view/files.o: common/tools/live_view/page $(PAGE_FILES)
-$(BUILD)/obj/common/tools/live_view/files.o: private CFLAGS_ALL += -DPAGE_FILES='$(patsubst %,EMBED("%"),$(notdir $(PAGE_FILES)))'
-$(BUILD)/obj/common/tools/live_view/files.o: export CCACHE_DISABLE := 1
-# So is the library of scripts.
-$(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
-$(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
-# So are the hooks of `shardlet test`.
-$(BUILD)/obj/deploy/cli/test/hooks.o: $(wildcard deploy/cli/test/hooks/*)
-$(BUILD)/obj/deploy/cli/test/hooks.o: export CCACHE_DISABLE := 1
+
+# The table of the live view's files. It depends on the folder, whose time changes when a file is added or removed.
+PAGE := common/tools/live_view/page
+PAGE_TABLE := $(BUILD)/obj/$(PAGE).h
+$(PAGE_TABLE): $(PAGE) deploy/release/embed.sh
+	$(Q)mkdir -p $(@D) && printf '/%s\t%s\n' $(foreach f,$(sort $(wildcard $(addprefix $</*.,html css js))),$(notdir $(f)) $(f)) | \
+	  deploy/release/embed.sh 'static const struct embedded_file embedded_page[]' >$@.new && mv $@.new $@
+$(BUILD)/obj/common/tools/live_view/files.o: $(PAGE_TABLE)
+$(BUILD)/obj/common/tools/live_view/files.o: private CFLAGS_ALL += -DPAGE_TABLE='"$(PAGE_TABLE)"' --embed-dir=.
+# Debian 12's ccache does not notice the changes of a file that #embed reads.
+$(patsubst %,$(BUILD)/obj/%.o,common/tools/live_view/files common/query/script/engine deploy/cli/test/hooks): export CCACHE_DISABLE := 1
 
 $(BUILD)/obj/common/base/version.o: deploy/package.json
 $(BUILD)/obj/common/base/version.o: CFLAGS_ALL += -DSHARDLET_VERSION='"$(VERSION)"'
@@ -254,7 +254,7 @@ bench-mongodb: deps
 	$(Q)BIN=$(BUILD) "$$(tests/node.sh --dev)" tests/bench/mongodb/run.mjs
 
 # The flags with which a tool can parse any source file.
-TOOL_FLAGS = -D_GNU_SOURCE -DPAGE_FILES= -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
+TOOL_FLAGS = -D_GNU_SOURCE -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
 	$(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') \
 	$(MONGOC_CFLAGS)
 .PHONY: version print-tool-flags

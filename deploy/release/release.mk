@@ -19,9 +19,9 @@ endef
 $(foreach d,$(DAEMONS),$(eval $(call combined_rule,$(d))))
 
 ZONES := /usr/share/zoneinfo
-$(STATIC_OBJECTS)/zones.o: deploy/release/zones.sh $(wildcard $(ZONES)/tzdata.zi)
-	$(call announce,AS,$(ZONES))
-	$(Q)$< $(ZONES) >$(@:.o=.s) && $(TOOL_PREFIX)as -o $@ $(@:.o=.s)
+$(STATIC_OBJECTS)/zones.o: deploy/release/zones.sh deploy/release/embed.sh common/query/zones.h $(wildcard $(ZONES)/tzdata.zi) | $(FETCHED)
+	$(call announce,CC,$(ZONES))
+	$(Q)$< $(ZONES) >$(@:.o=.c) && CCACHE_DISABLE=1 $(CC) $(CFLAGS_ALL) -c $(@:.o=.c) -o $@
 
 # See release_without_gnutls() in main.c.
 WITHOUT_GNUTLS = $$($(TOOL_PREFIX)nm --quiet --undefined-only $(SYSROOT)/usr/lib/$(TRIPLET)/libmicrohttpd.a | \

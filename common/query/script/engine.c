@@ -23,13 +23,12 @@ enum { HEAP_MB = 256, STACK_MB = 32 };
 
 // The library is a single JavaScript program. It finds the native functions in the global `internal`, and it evaluates
 // to the object of hooks (convert.h).
-__asm__(".pushsection .rodata\nengine_library:\n"
-        ".incbin \"common/query/script/library/standard.js\"\n"
-        ".incbin \"common/query/script/library/helpers.js\"\n"
-        ".incbin \"common/query/script/library/types.js\"\n"
-        ".incbin \"common/query/script/library/calls.js\"\n"
-        ".byte 0\n.popsection\n");
-extern const char engine_library[] __attribute__((visibility("hidden")));
+static const unsigned char engine_library[] = {
+#embed "library/standard.js" suffix(, )
+#embed "library/helpers.js" suffix(, )
+#embed "library/types.js" suffix(, )
+#embed "library/calls.js" suffix(, 0)
+};
 
 struct engine {
   JSContext *js;
@@ -156,7 +155,8 @@ static const JSCFunctionListEntry NATIVES[] = {
 static void compile_library(struct engine *e) {
   JSContext *js = e->js;
   size_t len;
-  LOCAL_VALUE(program, JS_Eval(js, engine_library, strlen(engine_library), "library", JS_EVAL_FLAG_COMPILE_ONLY));
+  LOCAL_VALUE(program, JS_Eval(js, (const char *)engine_library, sizeof engine_library - 1, "library",
+                               JS_EVAL_FLAG_COMPILE_ONLY));
   int flags = JS_WRITE_OBJ_BYTECODE | JS_WRITE_OBJ_STRIP_SOURCE | JS_WRITE_OBJ_STRIP_DEBUG;
   uint8_t *bytes = JS_IsException(program) ? NULL : JS_WriteObject(js, &len, program, flags);
   if (!bytes) _exit(1);

@@ -1,13 +1,19 @@
 #include "common/tools/live_view/files.h"
 
-#include <stdint.h>
 #include <string.h>
 
-// The Makefile defines PAGE_FILES as one EMBED("NAME") for each file. An entry consists of the path, a zero byte, the
-// length and the data. An empty path ends the list.
-#define EMBED(name) ".asciz \"/" name "\"\n.long 2f - 1f\n1: .incbin \"common/tools/live_view/page/" name "\"\n2:\n"
-__asm__(".section .rodata\nembedded_page:\n" PAGE_FILES ".byte 0\n.text\n");
-extern const char embedded_page[] __attribute__((visibility("hidden")));
+struct embedded_file {
+  const char *path; // NULL ends the table
+  const unsigned char *data;
+  size_t len;
+};
+
+// The Makefile writes the table into the file that PAGE_TABLE names. Editors and linters parse this file without it.
+#ifdef PAGE_TABLE
+#include PAGE_TABLE
+#else
+extern const struct embedded_file embedded_page[];
+#endif
 
 static const char *type_of(const char *path) {
   const char *extension = strrchr(path, '.');
@@ -16,15 +22,10 @@ static const char *type_of(const char *path) {
 }
 
 bool page_file_find(const char *path, struct page_file *file) {
-  for (const char *entry = embedded_page; *entry;) {
-    uint32_t len;
-    const char *data = entry + strlen(entry) + 1 + sizeof len;
-    memcpy(&len, data - sizeof len, sizeof len);
-    if (!strcmp(entry, path)) {
-      *file = (struct page_file){.type = type_of(path), .data = data, .len = len};
-      return true;
-    }
-    entry = data + len;
+  for (const struct embedded_file *entry = embedded_page; entry->path; entry++) {
+    if (strcmp(entry->path, path) != 0) continue;
+    *file = (struct page_file){.type = type_of(path), .data = (const char *)entry->data, .len = entry->len};
+    return true;
   }
   return false;
 }

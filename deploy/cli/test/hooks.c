@@ -13,26 +13,55 @@
 
 #define HOOK_VARIABLE "SHARDLET_OPTIONAL_HOOK" // also read by shim.sh and children.cjs
 
-#define EMBED(name, path)                                                                                              \
-  __asm__(".section .rodata\n" #name "_text: .incbin \"deploy/cli/test/hooks/" path "\"\n.byte 0\n.text\n");           \
-  extern const char name##_text[] __attribute__((visibility("hidden")));
-
-EMBED(hook_preload, "preload.cjs")
-EMBED(hook_node, "node.cjs")
-EMBED(hook_loading, "loading.cjs")
-EMBED(hook_positions, "positions.cjs")
-EMBED(hook_python, "sitecustomize.py")
-EMBED(hook_python_calls, "shardlet_calls.py")
-EMBED(hook_children, "children.cjs")
-EMBED(hook_stacks, "stacks.cjs")
-EMBED(hook_runners, "runners.cjs")
-EMBED(hook_source_maps, "source-maps.cjs")
-EMBED(hook_shim, "shim.sh")
-EMBED(hook_uncaught, "uncaught.cjs")
-EMBED(hook_escapes, "escapes.cjs")
-EMBED(hook_returns, "returns.cjs")
-EMBED(hook_throws, "throws.cjs")
-EMBED(hook_python_escapes, "shardlet_escapes.py")
+// The files of hooks/, each with a terminating zero.
+static const unsigned char hook_preload_text[] = {
+#embed "hooks/preload.cjs" suffix(, 0)
+};
+static const unsigned char hook_node_text[] = {
+#embed "hooks/node.cjs" suffix(, 0)
+};
+static const unsigned char hook_loading_text[] = {
+#embed "hooks/loading.cjs" suffix(, 0)
+};
+static const unsigned char hook_positions_text[] = {
+#embed "hooks/positions.cjs" suffix(, 0)
+};
+static const unsigned char hook_python_text[] = {
+#embed "hooks/sitecustomize.py" suffix(, 0)
+};
+static const unsigned char hook_python_calls_text[] = {
+#embed "hooks/shardlet_calls.py" suffix(, 0)
+};
+static const unsigned char hook_children_text[] = {
+#embed "hooks/children.cjs" suffix(, 0)
+};
+static const unsigned char hook_stacks_text[] = {
+#embed "hooks/stacks.cjs" suffix(, 0)
+};
+static const unsigned char hook_runners_text[] = {
+#embed "hooks/runners.cjs" suffix(, 0)
+};
+static const unsigned char hook_source_maps_text[] = {
+#embed "hooks/source-maps.cjs" suffix(, 0)
+};
+static const unsigned char hook_shim_text[] = {
+#embed "hooks/shim.sh" suffix(, 0)
+};
+static const unsigned char hook_uncaught_text[] = {
+#embed "hooks/uncaught.cjs" suffix(, 0)
+};
+static const unsigned char hook_escapes_text[] = {
+#embed "hooks/escapes.cjs" suffix(, 0)
+};
+static const unsigned char hook_returns_text[] = {
+#embed "hooks/returns.cjs" suffix(, 0)
+};
+static const unsigned char hook_throws_text[] = {
+#embed "hooks/throws.cjs" suffix(, 0)
+};
+static const unsigned char hook_python_escapes_text[] = {
+#embed "hooks/shardlet_escapes.py" suffix(, 0)
+};
 
 static void prepend(struct arena *a, const char *variable, const char *value, const char *separator) {
   const char *old = getenv(variable);
@@ -70,11 +99,15 @@ static bool install_shims(struct arena *a, const char *folder) {
   return true;
 }
 
-// Each row has the name of a file and its text.
-static bool write_files(struct arena *a, const char *run, const char *const files[][2], size_t n) {
+struct hook_file {
+  const char *name;
+  const unsigned char *text;
+};
+
+static bool write_files(struct arena *a, const char *run, const struct hook_file *files, size_t n) {
   for (size_t i = 0; i < n; i++) {
-    if (!file_replace(arena_printf(a, "%s/%s", run, files[i][0]), files[i][1], strlen(files[i][1]), false))
-      return false;
+    const char *text = (const char *)files[i].text;
+    if (!file_replace(arena_printf(a, "%s/%s", run, files[i].name), text, strlen(text), false)) return false;
   }
   return true;
 }
@@ -92,16 +125,16 @@ const char *hooks_write_loader(struct arena *a) {
 }
 
 bool hooks_install(struct arena *a, const char *run, const char *loader) {
-  const char *const files[][2] = {{"preload.cjs", hook_preload_text},
-                                  {"node.cjs", hook_node_text},
-                                  {"loading.cjs", hook_loading_text},
-                                  {"positions.cjs", hook_positions_text},
-                                  {"children.cjs", hook_children_text},
-                                  {"stacks.cjs", hook_stacks_text},
-                                  {"runners.cjs", hook_runners_text},
-                                  {"source-maps.cjs", hook_source_maps_text},
-                                  {"python/shardlet_calls.py", hook_python_calls_text},
-                                  {"python/sitecustomize.py", hook_python_text}};
+  const struct hook_file files[] = {{"preload.cjs", hook_preload_text},
+                                    {"node.cjs", hook_node_text},
+                                    {"loading.cjs", hook_loading_text},
+                                    {"positions.cjs", hook_positions_text},
+                                    {"children.cjs", hook_children_text},
+                                    {"stacks.cjs", hook_stacks_text},
+                                    {"runners.cjs", hook_runners_text},
+                                    {"source-maps.cjs", hook_source_maps_text},
+                                    {"python/shardlet_calls.py", hook_python_calls_text},
+                                    {"python/sitecustomize.py", hook_python_text}};
   const char *python = arena_printf(a, "%s/python", run);
   if (!folder_make(python) || !write_files(a, run, files, sizeof files / sizeof *files)) return false;
   const char *preload = arena_printf(a, "%s/preload.cjs", run);
@@ -116,9 +149,9 @@ bool hooks_install(struct arena *a, const char *run, const char *loader) {
 }
 
 bool hooks_install_escapes(struct arena *a, const char *run, bool injects) {
-  const char *const light[][2] = {{"uncaught.cjs", hook_uncaught_text},
-                                  {"python/shardlet_escapes.py", hook_python_escapes_text}};
-  const char *const slow[][2] = {
+  const struct hook_file light[] = {{"uncaught.cjs", hook_uncaught_text},
+                                    {"python/shardlet_escapes.py", hook_python_escapes_text}};
+  const struct hook_file slow[] = {
       {"escapes.cjs", hook_escapes_text}, {"returns.cjs", hook_returns_text}, {"throws.cjs", hook_throws_text}};
   return write_files(a, run, light, sizeof light / sizeof *light) &&
          (!injects || write_files(a, run, slow, sizeof slow / sizeof *slow));
