@@ -193,7 +193,6 @@ static void *allocate_zeroed(size_t n, size_t size) {
   return memset(memory_resize(NULL, n * size), 0, n * size);
 }
 
-#if BSON_CHECK_VERSION(1, 23, 0)
 // libbson allocates only its fixed-size structs in this way, so they are not charged.
 static void *allocate_aligned(size_t alignment, size_t size) {
   void *block;
@@ -201,14 +200,13 @@ static void *allocate_aligned(size_t alignment, size_t size) {
     memory_exhausted(size);
   return block;
 }
-#endif
 
 void memory_count_bson(void) {
-  bson_mem_vtable_t functions = {
-      .malloc = allocate, .calloc = allocate_zeroed, .realloc = memory_resize, .free = memory_free};
-#if BSON_CHECK_VERSION(1, 23, 0)
-  functions.aligned_alloc = allocate_aligned;
-#endif
+  bson_mem_vtable_t functions = {.malloc = allocate,
+                                 .calloc = allocate_zeroed,
+                                 .realloc = memory_resize,
+                                 .free = memory_free,
+                                 .aligned_alloc = allocate_aligned};
   bson_mem_set_vtable(&functions);
 }
 
