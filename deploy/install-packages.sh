@@ -42,8 +42,8 @@ fi
 missing=()
 for package in $wanted; do
   case $package:$suite in
-    tzdata-legacy:bullseye | tzdata-legacy:bookworm | tzdata-legacy:jammy) continue ;; # tzdata has these zones
-    chromium:*) if is_ubuntu; then continue; fi ;;                                     # Ubuntu has only a snap
+    tzdata-legacy:bookworm) continue ;;            # tzdata has these zones
+    chromium:*) if is_ubuntu; then continue; fi ;; # Ubuntu has only a snap
   esac
   # shellcheck disable=SC2016 # dpkg expands the field
   [[ $(dpkg-query --show --showformat=' ${db:Status-Status}' "$package" 2>/dev/null) == *" installed"* ]] || missing+=("$package")
