@@ -89,6 +89,8 @@ COPY deploy/image/follow-archive.sh /tmp/
 RUN (bash /tmp/follow-archive.sh && apt-get install -y --no-install-recommends libatomic1) >/tmp/log 2>&1 \
   && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
 COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
+# shell.sh asks `shardlet` for the root user's credentials.
+COPY --from=slim /usr/lib/shardlet/ /usr/lib/shardlet/
 COPY deploy/image/shell.sh /usr/local/bin/mongosh
 COPY deploy/image/read-rollback.js /opt/
 RUN echo 'mongosh: {forceDisableTelemetry: true, disableGreetingMessage: true, updateURL: "", snippetIndexSourceURLs: ""}' \
@@ -101,7 +103,6 @@ FROM shell AS lab
 COPY deploy/image/follow-archive.sh /tmp/
 RUN (bash /tmp/follow-archive.sh && apt-get install -y --no-install-recommends sqlite3) >/tmp/log 2>&1 \
   && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
-COPY --from=slim /usr/lib/shardlet/ /usr/lib/shardlet/
 RUN printf 'bind: 0.0.0.0\nliveViewForwarded: true\n' >/etc/shardlet.yaml && useradd --create-home shardlet
 ENV PATH=/usr/lib/shardlet/bin:$PATH SHARDLET_CONFIG=/etc/shardlet.yaml
 USER shardlet

@@ -24,8 +24,7 @@ case ${1:-} in
     exec "$program" up --as-make --programs "$bin" --data "$data" ${PORT:+--port "$PORT"} ${SHARDS:+--shards "$SHARDS"} \
       ${MEMBERS:+--members "$MEMBERS"} ${ROUTERS:+--routers "$ROUTERS"} ${BIND:+--bind "$BIND"} \
       ${REALISTIC:+"--realistic=$REALISTIC"} ${ROLLBACKS:+"--rollbacks=$ROLLBACKS"} \
-      ${FAULTS:+--setParameter "enableTestCommands=$FAULTS"} \
-      ${MONGO_INITDB_ROOT_PASSWORD:+--auth} ${MONGO_INITDB_ROOT_PASSWORD_FILE:+--auth}
+      ${FAULTS:+--setParameter "enableTestCommands=$FAULTS"}
     ;;
   stop) exec "$program" down --data "$data" ;;
   revive) exec "$program" revive --data "$data" ;;

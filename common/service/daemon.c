@@ -23,6 +23,7 @@
 #include "common/net/loop/steps.h"
 #include "common/net/remote/control.h"
 #include "common/net/remote/links.h"
+#include "common/net/security/root_variables.h"
 #include "common/net/security/security.h"
 #include "common/net/scripts/workers.h"
 #include "common/net/server/cut.h"
@@ -364,6 +365,8 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "shutdown"))
     return options_shut_down_owner(a, p.options, &err) ? 0 : refuse(d, err.message, EXIT_FAILURE);
+  if (!root_variables_check(a, p.options, ENTRY_DAEMON, options_has(p.options, "checkParameters"), &err))
+    return refuse(d, err.message, EXIT_BAD_OPTIONS);
   const char *lock = strcmp(d->program, "mongos") != 0 ? options_lock_path(a, p.options) : NULL;
   bool restarted = self_restart_prepare(arguments_for_restart(a, &p, argc, arguments), lock);
   start_note_expect_daemon(a, true);

@@ -17,6 +17,9 @@
 // The file in the run's directory that a primary creates before the chaos kind `crashes` kills it. It holds the id of
 // the process as decimal text. No member crashes while the file exists.
 #define CRASH_FILE "crashed"
+// While a process has records that its file lacks, the run's directory holds a file with the process's id and this
+// suffix. The file contains a phrase such as "the router HOST:PORT".
+#define UNSAVED_SUFFIX ".unsaved"
 // The beginning of a report's note that most suites get in every run, so that the terminal omits it.
 #define NOTE_ON_FEW_DOCUMENTS "There is too little data to judge"
 // The beginning of a note that can explain a failed test, so that the terminal prints it after a failure too.

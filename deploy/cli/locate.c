@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/net/security/root_variables.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/access.h"
@@ -227,7 +228,7 @@ static bool ask_launcher(const struct command_line *line, struct uri *uri, struc
     const struct options *saved = access_saved_options(a, folder, err);
     if (!saved || !uri_use_tls(a, saved, uri, err)) return false;
   }
-  return !access_is_controlled(a, folder) || access_root_credentials(a, &uri->user, &uri->password, err);
+  return !access_is_controlled(a, folder) || root_variables_read(a, &uri->user, &uri->password, err);
 }
 
 static bool locate(const struct command_line *line, bool with_config_servers, struct uri *uri, struct error *err) {
@@ -237,7 +238,7 @@ static bool locate(const struct command_line *line, bool with_config_servers, st
   if (!uri_parse(line->arena, direct_uri(line, with_config_servers), uri, err)) return false;
   // The Compose file and the Helm chart give each container the root user's credentials, which are only for its own cluster.
   bool is_own = getenv(ROUTERS_VARIABLE) && locate_is_implicit(line);
-  return !is_own || access_root_credentials(line->arena, &uri->user, &uri->password, err);
+  return !is_own || root_variables_read(line->arena, &uri->user, &uri->password, err);
 }
 
 bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err) {

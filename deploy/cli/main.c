@@ -4,9 +4,9 @@
 
 #include "common/base/arguments.h"
 #include "common/base/version.h"
+#include "common/net/security/root_variables.h"
 #include "common/service/options/daemon_help.h"
 #include "deploy/cli/chunks/command.h"
-#include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/fault_commands.h"
 #include "deploy/cli/help.h"
@@ -309,11 +309,11 @@ static int reject_command(struct arena *a, const char *word) {
   return 2;
 }
 
-// The image's entry point reads a variable's _FILE form in this way.
+// The image's scripts read the other spellings and the _FILE form of a variable in this way.
 static int print_variable(struct arena *a, const char *name) {
   const char *value;
   struct error err = {0};
-  return access_read_variable(a, name, &value, &err) ? fputs(value ? value : "", stdout) < 0 : print_error(&err);
+  return root_variables_read_one(a, name, &value, &err) ? fputs(value ? value : "", stdout) < 0 : print_error(&err);
 }
 
 int main(int argc, char **argv) {

@@ -54,7 +54,7 @@ static const struct option up_options[] = {
     FLAG("json", "Print the cluster's description and then each event as a line of JSON."),
     FLAG("demo", NULL),                        // for `shardlet demo`
     NUMBER("routerPort", "N", 1, 65535, NULL), // for the servers that a suite starts; see test/own_servers.h
-    FLAG("as-fixture", NULL),                  // for the npm package; see access_check_unused_root()
+    FLAG("as-fixture", NULL),                  // for the npm package; see access_check_root()
     FLAG("as-make", NULL),                     // makes hints name `make` commands; see deploy/local-cluster.sh
     {0},
 };

@@ -66,17 +66,26 @@ read_faults() {
   [[ $1 != *enableTestCommands=* ]] || faults_parameter=
 }
 
-# MongoDB's own images, such as mongodb-atlas-local, begin these variables with MONGODB_. The spelling MONGO_ takes precedence.
-adopt_initdb_aliases() {
-  local name file form alias
-  for name in MONGO_INITDB_{ROOT_USERNAME,ROOT_PASSWORD,DATABASE}; do
-    file=${name}_FILE
-    [[ -z ${!name:-}${!file:-} ]] || continue
-    for form in "$name" "$file"; do
-      alias=MONGODB_${form#MONGO_}
-      [[ -z ${!alias:-} ]] || export "$form=${!alias}"
-    done
-  done
+# read_secret NAME: sets the variable NAME from its other spellings, or from the file that NAME_FILE names.
+read_secret() {
+  local value
+  value=$(/usr/lib/shardlet/bin/shardlet --printVariable "$1" && echo .) || exit 1 # The dot preserves a final line break.
+  [[ $value == . ]] || export "$1=${value%.}"
+  unset "$1_FILE"
+}
+
+# quote_for_mongosh TEXT: sets `quoted` to the form in which mongosh accepts the text as the value of an option. mongosh
+# removes one pair of quotes around a value, so a text that begins and ends with a quote needs a second pair.
+quote_for_mongosh() {
+  if [[ $1 == [\"\']* && ${1:0:1} == "${1: -1}" ]]; then quoted=\"$1\"; else quoted=$1; fi
+}
+
+# pass_password_to_mongosh PASSWORD: extends the command in the array `node`, without showing the password in the process list.
+pass_password_to_mongosh() {
+  local quoted
+  quote_for_mongosh "$1"
+  export SHARDLET_SHELL_PASSWORD=$quoted
+  node+=(--import 'data:text/javascript,process.argv.splice(2, 0, "--password=" + process.env.SHARDLET_SHELL_PASSWORD)')
 }
 
 # pass_faults_to_launcher ARGUMENT...: replaces FAULTS with the variable that `shardlet up` and `shardlet test` read.

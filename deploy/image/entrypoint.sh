@@ -106,18 +106,8 @@ select_server_user() {
 
 # --- the root user ---
 
-# Reads the variable NAME from the file that NAME_FILE names, if that is set. Root does this, because it can read any secret.
-read_secret() {
-  local name=$1 file=$1_FILE value
-  [[ -n ${!file:-} ]] || return 0
-  if [[ $name == *_DATABASE && -f ${!file} && -z $(<"${!file}") ]]; then unset "$file" && return; fi
-  value=$(/usr/lib/shardlet/bin/shardlet --printVariable "$name") || exit 1
-  export "$name=$value"
-  unset "$file"
-}
-
+# Root does this, because it can read any secret.
 read_root_user() {
-  adopt_initdb_aliases
   read_secret MONGO_INITDB_ROOT_USERNAME
   read_secret MONGO_INITDB_ROOT_PASSWORD
   read_secret MONGO_INITDB_DATABASE
@@ -151,34 +141,22 @@ use_shared_key() {
 
 # --- other images ---
 
-# Bitnami's images take their role and password from variables. Ignoring those would make each container a cluster of
-# its own, without a password.
+# Bitnami's images take their role from variables. Ignoring those would make each container a cluster of its own. The
+# server itself rejects their passwords.
 reject_bitnami_variables() {
-  local name
   [[ -z ${MONGODB_SHARDING_MODE:-} ]] ||
     fail "MONGODB_SHARDING_MODE is a variable of Bitnami's images, which shardlet does not support. Remove it to run a whole" \
       "cluster in this container, or give a command such as 'mongod --shardsvr --replSet NAME'."
   [[ -z ${MONGODB_REPLICA_SET_MODE:-} ]] ||
     fail "MONGODB_REPLICA_SET_MODE is a variable of Bitnami's images, which shardlet does not support. Replace it with SHARDS=0" \
       "to run a whole replica set in this container, and remove the containers of the other members."
-  # An initialization script may read a variable of the same name.
-  [[ -z $root_name$(init_scripts) ]] || return 0
-  for name in MONGODB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD_FILE; do
-    [[ -z ${!name:-} ]] ||
-      fail "$name is a variable of Bitnami's images, which shardlet does not support." \
-        "Set MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD instead."
-  done
 }
 
-# These variables cause only a warning, because the container may share a file of variables with an application.
-warn_of_ignored_passwords() {
+warn_of_empty_passwords() {
   local name
   [[ -z $root_name ]] || return 0
-  for name in MONGO{,DB}_INITDB_ROOT_PASSWORD{,_FILE}; do
+  for name in MONGO{,DB}_INITDB_ROOT_PASSWORD; do
     [[ ! -v $name ]] || say "$name is empty, so it does not turn on access control."
-  done
-  for name in MONGODB_{,ROOT_}PASSWORD{,_FILE}; do
-    [[ -z ${!name:-} ]] || say "$name is ignored. To require a password, set MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD."
   done
 }
 
@@ -216,7 +194,7 @@ run_cluster() {
   reject_bitnami_variables
   check_data "$data" cluster
   become_shardlet "$data" "$@"
-  warn_of_ignored_passwords
+  warn_of_empty_passwords
   warn_of_compose_variables
   ! has_option --shards || warn_of_ignored "the command has --shards." SHARDS
   ! has_option --members || warn_of_ignored "the command has --members." MEMBERS
@@ -254,7 +232,7 @@ run_server() {
   check_data "$data" server
   select_server_user
   become_shardlet "$data" "$@"
-  warn_of_ignored_passwords
+  warn_of_empty_passwords
   warn_of_cluster_variables
   has_option --bind_ip_all || [[ -n $(setting bind_ip bindIp)$(setting bind_ip_all bindIpAll) ]] || arguments+=(--bind_ip_all)
   require_root_login
@@ -290,11 +268,9 @@ run_other() {
   if [[ $* =~ $STARTS_SERVER && $* != *entrypoint.sh* ]]; then
     [[ ${BASH_REMATCH[2]} == shardlet* ]] ||
       warn_of_ignored "the container's own command starts the server. Run it through docker-entrypoint.sh." FAULTS REALISTIC ROLLBACKS
-    [[ $* =~ --auth|--keyFile|--config|\ -f\ |shardlet\ up ]] ||
-      warn_of_ignored "the container's own command starts the server without --auth. Run it through docker-entrypoint.sh." \
-        MONGO{,DB}_INITDB_ROOT_PASSWORD{,_FILE}
     warn_of_ignored "the container has a command of its own. Only the default command and 'cluster' read it." SHARDS MEMBERS
   fi
+  unset SHARDLET_ENTRY_POINT
   exec "$@"
 }
 
@@ -304,6 +280,9 @@ set -- "${arguments[@]}"
 [[ $1 != -* ]] || set -- mongod "$@"
 arguments=("$@")
 if has_option --help -h --version && [[ $1 != cluster ]]; then exec "$@"; fi
+# The server fails if a variable asks for a password that is not in force. This variable selects its advice.
+export SHARDLET_ENTRY_POINT=image
+[[ -z ${SHARDLET_KEY_FILE:-} ]] || SHARDLET_ENTRY_POINT=compose
 case ${1##*/} in
   cluster) read_root_user; run_cluster "$@" ;;
   mongod) read_root_user; run_server "$@" ;;

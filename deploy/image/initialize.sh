@@ -70,16 +70,18 @@ report_failed_script() {
 # run_scripts PORT FOLDER: runs the scripts in the order of their names. If `standalone` is set, the temporary server ignores
 # --replSet, so that the scripts can write. It restarts as a member for the first script that initiates the set.
 run_scripts() {
-  local file files
+  local file files quoted
   # A .sh file is sourced, as in MongoDB's image, and may use this array to start mongosh.
   local mongo=(mongosh --host 127.0.0.1 --port "$1" --quiet)
   if [[ -n $root_name ]]; then
-    mongo+=(--username="$root_name" --authenticationDatabase=admin)
+    quote_for_mongosh "$root_name"
+    mongo+=(--username="$quoted" --authenticationDatabase=admin)
     # A derived image can have its own mongosh, which accepts the password only as an argument.
     if [[ $(command -v mongosh) -ef /usr/lib/shardlet/image/mongosh.sh ]]; then
       mongo=(mongosh --asRootUser "${mongo[@]:1}")
     else
-      mongo+=(--password="$root_password")
+      quote_for_mongosh "$root_password"
+      mongo+=(--password="$quoted")
     fi
   fi
   files=("$INIT_FOLDER"/*)

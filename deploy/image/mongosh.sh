@@ -15,7 +15,7 @@ export NODE_PATH=${NODE_PATH:+$NODE_PATH:}/opt/mongosh/node_modules
 node=(/opt/mongosh/node --title=mongosh)
 if [[ ${arguments[0]:-} == --asRootUser ]]; then
   arguments=("${arguments[@]:1}")
-  node+=(--import 'data:text/javascript,process.argv.splice(2, 0, "--password=" + process.env.MONGO_INITDB_ROOT_PASSWORD)')
+  pass_password_to_mongosh "$MONGO_INITDB_ROOT_PASSWORD"
 fi
 # Health checks for the legacy shell compare the output of piped input, such as `rs.initiate().ok || rs.status().ok`, with 1.
 # That shell prints no prompts then, and these two functions return their errors. Input with a `catch` expects an exception.

@@ -11,7 +11,6 @@ read_switch REALISTIC
 [[ -z $switch ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$switch}
 read_switch ROLLBACKS
 [[ -z $switch ]] || export SHARDLET_ROLLBACKS=${SHARDLET_ROLLBACKS:-$switch}
-adopt_initdb_aliases
 [[ ! ${1:-} =~ ^(up|test)$ ]] || pass_faults_to_launcher "$@"
 if [[ $EUID -eq 0 ]]; then
   pid=$(launcher_pid)

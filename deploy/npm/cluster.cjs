@@ -28,7 +28,7 @@ const { checkPlatform } = require('./platform.cjs');
 const reportOptionNames = ['config', 'report', 'failOn', 'baseline', 'saveKeys'];
 const startOptionNames = ['shards', 'members', 'routers', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
   'unsharded', 'strict', 'chaos', 'seed', 'reject', 'record', 'chunkSize', 'failoverTime', 'realistic', 'rollbacks', 'oplogSize', 'maxConns',
-  'replSet', 'storageEngine', 'advertise', ...reportOptionNames];
+  'replSet', 'storageEngine', 'advertise', 'auth', ...reportOptionNames];
 
 /** Returns the program that SHARDLET names, or else the program in this package. */
 function program() {
@@ -37,15 +37,15 @@ function program() {
 }
 
 /**
- * Throws if an unknown option is a misspelling of a known one. Other unknown options cause a warning.
+ * Returns the error for an unknown option. It cannot be ignored, because it may ask for a protection such as TLS.
  * @param {string} name
  * @param {string[]} known
  */
-function reportUnknownOption(name, known) {
+function unknownOption(name, known) {
   const simplified = (/** @type {string} */ text) => text.toLowerCase().replace(/[-_]|s$/g, '');
   const meant = known.find(other => simplified(other) === simplified(name));
-  if (meant) throw new TypeError(`shardlet: unknown option '${name}'. Did you mean '${meant}'?`);
-  process.emitWarning(`shardlet: the unknown option '${name}' is ignored.`);
+  const advice = meant ? `Did you mean '${meant}'?` : `The options are ${known.join(', ')}.`;
+  return new TypeError(`shardlet: unknown option '${name}'. ${advice}`);
 }
 
 /**
@@ -58,10 +58,7 @@ function toArguments(options, known) {
   const words = [];
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || value === null) continue;
-    if (!known.includes(name)) {
-      reportUnknownOption(name, known);
-      continue;
-    }
+    if (!known.includes(name)) throw unknownOption(name, known);
     const isRule = name.startsWith('shardKey');
     for (const item of [value].flat()) {
       const texts = typeof item === 'object' && (isRule || name === 'setParameter')

@@ -1067,6 +1067,8 @@ export interface Report {
   spared?: Suspect[];
   /** Whether the cluster records operations. */
   recording: boolean;
+  /** The reasons why the report may lack findings, such as a router's restart. A complete report omits this field. */
+  missing?: string[];
   /** The number of operations whose shape was not kept, because a limit was reached. */
   overflow: number;
   /** Remarks, for example that there is too little data to judge a key. */

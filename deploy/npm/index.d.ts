@@ -58,6 +58,11 @@ export interface Options extends ReportFileOptions {
   port?: number;
   /** The addresses on which the routers listen, separated by commas. The default is 127.0.0.1. */
   bind?: string;
+  /**
+   * Requires clients to log in. The root user comes from MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD, and `uri` does not
+   * include it. If such variables are set, `start()` rejects without this option. Pass `false` if they belong to another database.
+   */
+  auth?: boolean;
   /** The host that the members of a plain set report to all drivers. */
   advertise?: string;
   /** A directory that keeps the data. By default, the data is deleted when the cluster stops. */
@@ -178,12 +183,15 @@ export class Cluster extends EventEmitter {
   reset(): Promise<void>;
   /** Runs one pass of the TTL monitor on all shards, and resolves when it has finished. */
   expire(): Promise<void>;
-  /** Returns the report, and writes the files that the options name. `failOn` sets the property `fails` of findings. */
+  /**
+   * Returns the report, and writes the files that the options name. `failOn` sets the property `fails` of findings, and rejects if the
+   * report is incomplete.
+   */
   report(options?: ReportOptions): Promise<Report>;
   /** Returns the report as the command line prints it. */
   reportText(options?: ReportOptions): Promise<string>;
 
-  /** Stops all daemons. Rejects if a finding matches `failOn`, or if a file of the report cannot be written. */
+  /** Stops all daemons. Rejects if `failOn` matches a finding or meets an incomplete report, or if a file of the report cannot be written. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

@@ -8,7 +8,7 @@ const names = { darwin: 'macOS', win32: 'Windows' };
 function checkPlatform() {
   if (process.platform === 'linux') return;
   throw new Error(`shardlet runs only on Linux. On ${names[process.platform] ?? process.platform}, use its Docker image instead: ` +
-    '"docker run --rm -p 27017:27017 shardlet", or MongoDBContainer of @testcontainers/mongodb. ' +
+    '"docker run --rm -p 127.0.0.1:27017:27017 shardlet", or MongoDBContainer of @testcontainers/mongodb. ' +
     'deploy/docs/install.md in the shardlet repository explains how to build the image.');
 }
 

@@ -10,7 +10,7 @@ export function copyImageScripts() {
     fs.rmSync(path.join(work, folder), { recursive: true, force: true });
     fs.mkdirSync(path.join(work, folder));
   }
-  for (const name of ['common', 'entrypoint', 'health', 'initialize', 'mongosh', 'shardlet']) {
+  for (const name of ['common', 'entrypoint', 'health', 'initialize', 'mongosh', 'shardlet', 'shell']) {
     const text = fs.readFileSync(path.join(root, `deploy/image/${name}.sh`), 'utf8')
       .replaceAll('/usr/lib/shardlet/image', `${work}/image`)
       .replaceAll('/usr/lib/shardlet/bin', bin)

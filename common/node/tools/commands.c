@@ -40,20 +40,21 @@ bool member_testing_start(struct operation *op, struct node *n, struct error *er
   if (reader) bson_reader_destroy(reader);
   if (!ok) return error_prefix(err, "Cannot apply the settings in %s", path);
   BSON_APPEND_INT64(settings, "version", 1); // every change by a command is newer
-  member_adopt_settings(m, settings);
+  member_adopt_settings(m, settings, true);
   return true;
 }
 
 // The version follows the clock, so that it also increases if this member has missed a change.
 static void change_settings(struct request *r, struct member_testing *m, bson_t *changes) {
   struct node *n = request_node(r);
-  if (m->may_be_outdated) member_exchange_settings(r->op, n);
+  if (m->may_be_outdated) member_exchange_settings(r->op, n, false);
   if (bson_empty(changes)) return;
   BSON_APPEND_INT64(changes, "version", BSON_MAX(m->tracker->settings.version + 1, clock_wall_ms()));
   for (bson_iter_t it = doc_iter(m->settings); bson_iter_next(&it);)
     if (!doc_has(changes, bson_iter_key(&it))) doc_append_iter(changes, NULL, &it);
-  member_adopt_settings(m, changes);
-  member_exchange_settings(r->op, n);
+  bool begins_recording = !m->tracker->settings.record;
+  member_adopt_settings(m, changes, begins_recording);
+  member_exchange_settings(r->op, n, begins_recording);
 }
 
 static bool configure_run(struct request *r, bson_t *reply, struct error *err) {
@@ -76,7 +77,7 @@ static bool label_run(struct request *r, bson_t *reply, struct error *err) {
 static bool settings_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   if (!m) return false;
-  member_adopt_settings(m, part_at(r->op->arena, r->body, r->name));
+  member_adopt_settings(m, part_at(r->op->arena, r->body, r->name), doc_bool(r->body, "beginsRecording", false));
   return BSON_APPEND_DOCUMENT(reply, "settings", m->settings);
 }
 
@@ -86,7 +87,9 @@ static void export_records(struct member_testing *m, bool clear, bson_t *out) {
   member_settle(m, !m->tracker->injector->kinds);
   tracker_export(m->tracker, clear, out);
   member_append_history(m, out);
-  if (clear) injector_clear_history(m->tracker->injector);
+  if (!clear) return;
+  injector_clear_history(m->tracker->injector);
+  m->saved_evidence = 0;
 }
 
 static bool records_run(struct request *r, bson_t *reply, struct error *err) {
@@ -116,15 +119,19 @@ static size_t gather(struct request *r, struct report_draft *x, struct sources *
   bson_t *body = arena_bson(x->arena), *own = arena_bson(x->arena);
   struct peer_reply *replies;
   BCON_APPEND(body, "_shardletRecords", BCON_INT32(1), "clear", BCON_BOOL(clear));
+  // A member that has restarted outside a run learns only in this way that it should have recorded.
+  if (!getenv(RUN_VARIABLE)) member_exchange_settings(r->op, n, false);
   export_records(n->own->testing, clear, own);
   if (add_source(sources, x->arena, own)) draft_merge(x, "member", n->host_port, own);
   size_t others = other_members_call(r->op, n, body, &replies);
   for (size_t i = 0; i < others; i++) {
-    // In a run, the saved records replace a missing reply.
-    if (replies[i].reply ? add_source(sources, x->arena, replies[i].reply) : !getenv(RUN_VARIABLE))
+    if (replies[i].reply && add_source(sources, x->arena, replies[i].reply))
       draft_merge(x, "member", replies[i].name, replies[i].reply);
+    // In a run, the saved records replace a missing reply.
+    if (!replies[i].reply && !getenv(RUN_VARIABLE))
+      draft_note_loss(x, arena_printf(x->arena, "the member %s", replies[i].name));
   }
-  return saved_records_read(r->op, x->all, clear, add_source, sources);
+  return saved_records_read(r->op, x, clear, add_source, sources);
 }
 
 static void append_collections(const struct report_draft *x, bson_t *reply) {
@@ -146,7 +153,7 @@ static bool report_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   if (!m) return false;
   struct arena *a = r->op->arena;
-  struct report_draft x = {.arena = a, .all = records_new(), .notes.bson = arena_bson(a)};
+  struct report_draft x = report_draft_new(a);
   struct sources sources = {.ids = map_in_arena(a)};
   size_t servers = gather(r, &x, &sources);
   BSON_APPEND_UTF8(reply, "topology", "replicaSet");

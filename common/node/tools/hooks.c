@@ -101,10 +101,9 @@ static bool may_lose_connection(const struct injector *in, const struct request 
          retry_class_of(r) == RETRY_NEVER_WRITE && !first_error_code(reply, NULL);
 }
 
-bool member_testing_finish(struct request *r, bson_t *reply, const struct error **err) {
-  struct member_testing *m = request_node(r)->own->testing;
+static bool finish(struct member_testing *m, struct request *r, bson_t *reply, const struct error **err) {
   struct injector *in = m->tracker->injector;
-  if (!r->conn || !r->command) return true;
+  if (!*err) tracker_note_unrecorded(r);
   if (!*err && m->tracker->settings.record) observe_for_stale_reads(r, reply);
   if (!*err && m->tracker->settings.record && testing_is_application(r)) record(r, reply);
   bool is_open = !m->tracker->outage || outage_finish(m->tracker->outage, r, reply, err);
@@ -118,4 +117,12 @@ bool member_testing_finish(struct request *r, bson_t *reply, const struct error 
   m->has_served |= testing_is_application(r);
   m->has_unsaved_records = m->has_served;
   return !is_closed;
+}
+
+bool member_testing_finish(struct request *r, bson_t *reply, const struct error **err) {
+  struct member_testing *m = request_node(r)->own->testing;
+  if (!r->conn || !r->command) return true;
+  bool is_open = finish(m, r, reply, err);
+  member_secure_evidence(m);
+  return is_open;
 }

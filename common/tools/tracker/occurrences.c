@@ -15,7 +15,9 @@ void finding_count_from(struct tracker *t, const struct origin *origin, struct f
     t->records->overflow++;
     return;
   }
-  tally_add(t->records->arena, origin->is_test ? &f->tests : &f->application, origin);
+  struct tally *tally = origin->is_test ? &f->tests : &f->application;
+  t->records->firsts += tally->count == 0;
+  tally_add(t->records->arena, tally, origin);
   records_add_name(t->records, &f->labels, t->settings.label);
 }
 

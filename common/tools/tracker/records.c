@@ -33,6 +33,10 @@ void records_free(struct records *all) {
   if (all != NULL) arena_free(all->arena);
 }
 
+bool records_are_empty(const struct records *all) {
+  return all->operations == 0 && all->unrecorded == 0 && map_count(all->findings) == 0;
+}
+
 struct collection_record *records_collection(struct records *all, const char *ns) {
   struct collection_record *c = map_gets(all->collections, ns);
   if (c != NULL || map_count(all->collections) == MAX_COLLECTIONS) return c;

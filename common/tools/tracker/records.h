@@ -106,10 +106,14 @@ struct records {
   int64_t from_application, from_tests, without_site, clean_ups;
   int64_t gaps[GAPS]; // statements without a source line
   int64_t overflow;   // operations whose shape was not kept
+  int64_t unrecorded; // requests that were served after recording had been turned off
+  int64_t firsts;     // the tallies of findings that are not empty; it is not exported
+  bool began_late;    // this member has learned late that recording is on
 };
 
 struct records *records_new(void);
 void records_free(struct records *all); // accepts NULL
+bool records_are_empty(const struct records *all);
 
 // These functions find or add a record. They return NULL if the record is new and its limit is reached.
 struct collection_record *records_collection(struct records *all, const char *ns);

@@ -150,6 +150,7 @@ void records_export(struct records *all, bson_t *out) {
   if (!x.truncated) bson_concat(out, accesses);
   BCON_APPEND(out, "operations", BCON_INT64(all->operations), "transactions", BCON_INT64(all->transactions), "streams",
               BCON_INT64(all->streams), "overflow", BCON_INT64(all->overflow), "truncated", BCON_BOOL(x.truncated));
+  BCON_APPEND(out, "unrecorded", BCON_INT64(all->unrecorded), "beganLate", BCON_BOOL(all->began_late));
 }
 
 // --- import ---
@@ -272,6 +273,7 @@ void records_import(struct records *all, const bson_t *exported, bool other_clus
   all->transactions += doc_i64(exported, "transactions", 0);
   all->streams += doc_i64(exported, "streams", 0);
   all->overflow += doc_i64(exported, "overflow", 0);
+  all->unrecorded += doc_i64(exported, "unrecorded", 0);
   import_each(&x, exported, "collections", import_collection);
   import_each(&x, exported, "findings", import_finding);
   stale_reads_import(all, exported);

@@ -30,21 +30,51 @@ struct pointers draft_collections(const struct report_draft *x) {
   return sorted_values(x->arena, x->all->collections, compare_collections);
 }
 
+struct report_draft report_draft_new(struct arena *a) {
+  return (struct report_draft){.arena = a,
+                               .all = records_new(),
+                               .notes.bson = arena_bson(a),
+                               .missing.bson = arena_bson(a),
+                               .answered = map_in_arena(a)};
+}
+
 void tracker_export(struct tracker *t, bool clear, bson_t *out) {
   records_export(t->records, out);
+  BSON_APPEND_UTF8(out, "id", t->id);
   if (!clear) return;
   records_free(t->records);
   t->records = records_new();
+  t->clears++;
+  t->has_recorded = t->settings.record;
+}
+
+// The list is limited, because a daemon in a crash loop leaves one entry for each start.
+static void note_missing(struct report_draft *x, const char *sentence) {
+  enum { MAX_REASONS = 10 };
+  if (x->missing.n < MAX_REASONS) bson_array_add_str(&x->missing, sentence);
+}
+
+void draft_note_loss(struct report_draft *x, const char *process) {
+  note_missing(
+      x, arena_printf(x->arena, "Records of %s may be missing, because it has exited or did not answer.", process));
+}
+
+void draft_import(struct report_draft *x, const char *process, const bson_t *exported, bool other_cluster) {
+  records_import(x->all, exported, other_cluster);
+  if (doc_bool(exported, "truncated", false))
+    note_missing(x, arena_printf(x->arena, "The records of %s are too large and were cut.", process));
+  if (doc_bool(exported, "beganLate", false))
+    note_missing(x, arena_printf(x->arena,
+                                 "Records of %s may be missing, because it has restarted or began to record late.",
+                                 process));
 }
 
 void draft_merge(struct report_draft *x, const char *role, const char *name, const bson_t *exported) {
-  if (exported != NULL) records_import(x->all, exported, false);
-  if (exported == NULL)
-    bson_array_add_str(&x->notes,
-                       arena_printf(x->arena, "The %s %s did not answer, so its records are missing.", role, name));
-  else if (doc_bool(exported, "truncated", false))
-    bson_array_add_str(&x->notes,
-                       arena_printf(x->arena, "The records of the %s %s are too large and were cut.", role, name));
+  const char *id = doc_str(exported, "id", "");
+  map_puts(x->answered, id, x);
+  map_puts(x->answered, name, x);
+  map_puts(x->answered, arena_printf(x->arena, "%s %s", name, id), x);
+  draft_import(x, arena_printf(x->arena, "the %s %s", role, name), exported, false);
 }
 
 // A few operations without a site do not show that an application exists outside the test files.
@@ -118,8 +148,7 @@ void draft_append_findings(struct report_draft *x, bool (*is_obsolete)(const voi
       omitted++;
     bson_destroy(&doc);
   }
-  if (omitted > 0)
-    bson_array_add_str(&x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", omitted));
+  if (omitted > 0) note_missing(x, arena_printf(x->arena, "%zu findings did not fit into the report.", omitted));
   BSON_APPEND_ARRAY(reply, "findings", list.bson);
   BSON_APPEND_ARRAY(reply, "suspects", suspects.bson);
   BSON_APPEND_ARRAY(reply, "spared", spared.bson);
@@ -128,7 +157,10 @@ void draft_append_findings(struct report_draft *x, bool (*is_obsolete)(const voi
 void draft_append_notes(struct report_draft *x, bson_t *reply) {
   struct arena *a = x->arena;
   if (!process_tracker->settings.record && x->all->operations == 0)
-    bson_array_add_str(&x->notes, "Recording is off. Turn it on with {shardletConfigure: 1, record: true}.");
+    note_missing(x, "Recording is off. Start the cluster with --record, or send {shardletConfigure: 1, record: true}.");
+  else if (x->all->unrecorded > 0)
+    note_missing(
+        x, arena_printf(a, "Recording was off during %" PRId64 " of the application's requests.", x->all->unrecorded));
   if (x->all->overflow > 0) {
     bson_array_add_str(&x->notes,
                        arena_printf(a,
@@ -139,4 +171,5 @@ void draft_append_notes(struct report_draft *x, bson_t *reply) {
   BSON_APPEND_BOOL(reply, "recording", process_tracker->settings.record);
   doc_append_num(reply, "overflow", x->all->overflow);
   BSON_APPEND_ARRAY(reply, "notes", x->notes.bson);
+  if (x->missing.n > 0) BSON_APPEND_ARRAY(reply, "missing", x->missing.bson);
 }

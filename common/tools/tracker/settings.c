@@ -62,6 +62,7 @@ void testing_settings_apply(struct tracker *t, const bson_t *doc) {
                                  .crash_in_tests = doc_bool(doc, "crashInTests", false),
                                  .repl_set = arena_strdup(a, doc_str(doc, "replSet", "")),
                                  .label = arena_strdup(a, doc_str(doc, "label", ""))};
+  t->has_recorded |= s->record;
   arena_free(t->settings_memory);
   t->settings_memory = a;
 }

@@ -86,6 +86,10 @@ static struct access_log *log_of(struct records *all) {
   return all->accesses;
 }
 
+size_t stale_reads_entries(const struct records *all) {
+  return all->accesses != NULL ? all->accesses->n_runs + all->accesses->n_samples : 0;
+}
+
 static uint64_t hash_name(const char *name) {
   return hash_bytes(0, name, strlen(name));
 }

@@ -59,5 +59,7 @@ void stale_reads_import(struct records *all, const bson_t *exported);
 // Adds the findings to the merged records of a report. Call it only once for those records. Returns whether any
 // of the reads may have returned old data in this run, which needs a secondary.
 bool stale_reads_judge(struct records *all);
+// Returns the number of logged writes and reads. It grows whenever a further stale read becomes possible.
+size_t stale_reads_entries(const struct records *all);
 
 #endif

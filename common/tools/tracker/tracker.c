@@ -56,3 +56,9 @@ void tracker_arrive(const struct request *r) {
   (void)origin_of(r); // binds the line of a hook to this connection
   if (r->autocommit_given && testing_is_application(r)) attempts_arrive(r);
 }
+
+// A report begins when recording is first turned on, so the requests before that are no gap in it.
+void tracker_note_unrecorded(const struct request *r) {
+  struct tracker *t = process_tracker;
+  if (t->has_recorded && !t->settings.record && testing_is_application(r)) t->records->unrecorded++;
+}

@@ -53,6 +53,8 @@ struct tracker {
   struct failed_operations *errors; // failed_operations.h; NULL without --errors
 
   struct records *records; // records.h; shardletReport replaces it when it clears the records
+  int64_t clears;          // the number of those replacements
+  bool has_recorded;       // recording has been on since the last of them
   struct buf shape;        // scratch space, valid until the next yield
   struct {
     uint8_t session[16];
@@ -73,6 +75,8 @@ struct tracker *tracker_new(const struct tracker_host *host); // The process mus
 void tracker_free(struct tracker *t);                         // The daemon's requests must have ended.
 // Notes a request before it waits for the other statements of its transaction. Does not yield.
 void tracker_arrive(const struct request *r);
+// Counts a finished request of an application if recording has been turned off. Does not yield.
+void tracker_note_unrecorded(const struct request *r);
 
 // Returns microseconds since 1970. The report compares the times of several daemons, so they cannot be monotonic.
 static inline int64_t tracker_wall_us(void) {

@@ -12,9 +12,9 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/replica_set.h"
+#include "common/net/security/root_variables.h"
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/folder.h"
-#include "common/base/text_file.h"
 
 // The folder's own key is made beside a given one as well: that it is there keeps access control on.
 static bool make_key(struct arena *a, const char *path, struct error *err) {
@@ -46,63 +46,30 @@ static bool write_settings(struct arena *a, const char *path, const struct optio
   return settings_file_update(a, path, &text, err);
 }
 
-static const char name_variable[] = "MONGO_INITDB_ROOT_USERNAME", password_variable[] = "MONGO_INITDB_ROOT_PASSWORD";
-
-bool access_read_variable(struct arena *a, const char *name, const char **value, struct error *err) {
-  const char *given = getenv(name), *path = getenv(arena_printf(a, "%s_FILE", name));
-  *value = given && *given ? arena_strdup(a, given) : NULL;
-  if (!path || !*path) return true;
-  if (*value) return error_set(err, ERR_BadValue, "Both %s and %s_FILE are set. Use only one of them.", name, name);
-  struct error why;
-  char *text = text_file_read(a, path, TEXT_PLAIN, &why);
-  if (!text) return error_set(err, ERR_BadValue, "%s_FILE: %s.", name, why.message);
-  size_t len = strlen(text);
-  while (len && text[len - 1] == '\n') text[--len] = 0;
-  *value = text;
-  if (!text[strspn(text, " \t\n")]) return error_set(err, ERR_BadValue, "%s_FILE: %s is empty.", name, path);
-  return !strchr(" \t", text[len - 1]) ||
-         error_set(err, ERR_BadValue,
-                   "%s_FILE: %s ends with a space or a tab. Remove it, or use %s if it belongs to the value.", name,
-                   path, name);
-}
-
-bool access_root_credentials(struct arena *a, const char **name, const char **password, struct error *err) {
-  if (!access_read_variable(a, name_variable, name, err) || !access_read_variable(a, password_variable, password, err))
-    return false;
-  return !*name == !*password ||
-         error_set(err, ERR_BadValue, "%s and %s must be set together.", name_variable, password_variable);
-}
-
-static const char *root_variable(struct arena *a) {
-  const char *const names[] = {name_variable, password_variable, arena_printf(a, "%s_FILE", name_variable),
-                               arena_printf(a, "%s_FILE", password_variable)};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    const char *value = getenv(names[i]);
-    if (value && *value) return names[i];
-  }
-  return NULL;
-}
-
-// These variables are often set for another database in the same environment, so they do not turn on access control.
-bool access_check_unused_root(const struct command_line *line, const char *folder, bool only_warns, struct error *err) {
-  const struct options *o = line->options;
-  const char *variable = root_variable(line->arena);
-  bool named = command_line_next(line, "auth", NULL), kept = folder && access_is_controlled(line->arena, folder);
-  if (kept && named && !options_has(o, "auth"))
-    (void)fprintf(stderr, "Warning: Access control stays on, because %s/cluster.key exists.\n", folder);
-  if (!variable || named || kept || options_has(o, "keyFile") ||
-      !strcmp(options_string(o, "security.authorization", ""), "enabled") || getenv("SHARDLET_INITIALIZING"))
-    return true;
-  if (!only_warns)
-    return error_set(err, ERR_BadValue,
-                     "%s is set, but access control is off. Add --auth to create that user and require a login, or "
-                     "--auth=false to accept every client.",
-                     variable);
-  (void)fprintf(stderr,
-                "Warning: %s is set but is ignored without --auth. The cluster has no access control and accepts "
-                "every client. Add --auth to create that user and require authentication.\n",
-                variable);
+// `make run` has no option for access control, so a root user turns it on, as in the image.
+static bool protect_for_make(struct command_line *line, struct error *err) {
+  const char *name, *password;
+  if (!root_variables_read(line->arena, &name, &password, err)) return false;
+  if (name) (void)command_line_default(line, "auth", "true");
   return true;
+}
+
+bool access_check_root(struct command_line *line, const char *folder, struct error *err) {
+  const struct options *o = line->options;
+  enum entry_point entry = options_has(o, "as-make")      ? ENTRY_MAKE
+                           : options_has(o, "as-fixture") ? ENTRY_PACKAGE
+                           : options_has(o, "demo")       ? ENTRY_DEMO
+                                                          : ENTRY_LAUNCHER;
+  if (entry == ENTRY_MAKE && !protect_for_make(line, err)) return false;
+  bool is_declined = access_is_declined(line);
+  if (!folder || !access_is_controlled(line->arena, folder))
+    return root_variables_check(line->arena, o, entry, is_declined, err);
+  if (is_declined) (void)fprintf(stderr, "Warning: Access control stays on, because %s/cluster.key exists.\n", folder);
+  return true;
+}
+
+bool access_is_declined(const struct command_line *line) {
+  return command_line_next(line, "auth", NULL) && !options_has(line->options, "auth");
 }
 
 bool access_is_controlled(struct arena *a, const char *folder) {
@@ -154,15 +121,14 @@ bool access_read(struct arena *a, struct options *o, const char *folder, struct 
   if (!s->security || !check_certificate(s->security->tls, err)) return false;
   if (s->security->access_control || access_is_controlled(a, folder)) {
     if (!options_has(o, "keyFile")) options_set(o, "keyFile", key);
-    if (!access_root_credentials(a, &s->root_name, &s->root_password, err) || !make_key(a, key, err) ||
+    if (!root_variables_read(a, &s->root_name, &s->root_password, err) || !make_key(a, key, err) ||
         !(s->security = security_from_options(a, o, err)))
       return false;
   } else if (getenv("SHARDLET_INITIALIZING")) {
     // The image's initialization scripts run without access control, but they may log in as the root user.
-    if (!access_root_credentials(a, &s->root_name, &s->root_password, err)) return false;
+    if (!root_variables_read(a, &s->root_name, &s->root_password, err)) return false;
   }
-  (void)unsetenv(name_variable); // the daemons must not inherit the credentials
-  (void)unsetenv(password_variable);
+  root_variables_forget();
   s->uri_options = tls_mode(s->security->tls) == TLS_REQUIRED ? "?tls=true" : "";
   s->shell_options = shell_options(a, o, s);
   if (s->security->access_control || s->security->tls) s->config_file = settings;

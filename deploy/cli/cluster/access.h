@@ -19,14 +19,9 @@ struct access_settings {
 // From security_options and the environment. Writes the daemons' settings into the data folder, and for --auth a key.
 // A folder that has had access control keeps it.
 bool access_read(struct arena *a, struct options *o, const char *folder, struct access_settings *s, struct error *err);
-// Reads the variable NAME, or the file that NAME_FILE names. Sets *value to NULL if neither is set.
-bool access_read_variable(struct arena *a, const char *name, const char **value, struct error *err);
-// Reads MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD, or the files that their _FILE variants name. Sets
-// both results to NULL if the variables are not set.
-bool access_root_credentials(struct arena *a, const char **name, const char **password, struct error *err);
-// Fails, or warns if `only_warns` is set, if those variables are set but the cluster would have no access control.
-// An explicit --auth=false passes. `folder` is NULL for a temporary cluster.
-bool access_check_unused_root(const struct command_line *line, const char *folder, bool only_warns, struct error *err);
+// Calls root_variables_check() for a command of the launcher. `folder` is NULL for a temporary cluster.
+bool access_check_root(struct command_line *line, const char *folder, struct error *err);
+bool access_is_declined(const struct command_line *line); // Returns whether the options include --auth=false.
 // Returns whether the cluster in this data directory has access control.
 bool access_is_controlled(struct arena *a, const char *folder);
 // Returns the security_options of the daemons in this data directory, or NULL after an error.

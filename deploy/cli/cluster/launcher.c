@@ -485,8 +485,7 @@ int launcher_up(const char *name, struct command_line *line) {
   struct error err = {0};
   const char *folder =
       options_has(line->options, "temporary") ? NULL : options_string(line->options, "data", DEFAULT_FOLDER);
-  if (!stored_settings_restore(line, folder, &err) ||
-      !access_check_unused_root(line, folder, options_has(line->options, "as-fixture"), &err) ||
+  if (!stored_settings_restore(line, folder, &err) || !access_check_root(line, folder, &err) ||
       !topology_select(line, folder, &err) || !report_settings_read(line, &report, &err) ||
       !publish_check(line->arena, &report, &err) ||
       !configure_command_read(line, report.baseline, &launch.configure, &err))
@@ -497,12 +496,12 @@ int launcher_up(const char *name, struct command_line *line) {
 }
 
 int launcher_demo(const char *name, struct command_line *line) {
-  struct error unused;
-  (void)access_check_unused_root(line, NULL, true, &unused);
+  struct error err = {0};
   options_set(line->options, "temporary", "true");
   options_set(line->options, "port", "0");
   options_set(line->options, "members", "3");
   options_set(line->options, "routers", "2");
   options_set(line->options, "demo", "true");
+  if (!access_check_root(line, NULL, &err)) return print_error(&err);
   return launcher_run(line->arena, &(struct launch){.options = line->options, .ready_fd = -1});
 }

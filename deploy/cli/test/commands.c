@@ -49,12 +49,6 @@ int command_report(const char *name, struct command_line *line) {
   const bson_t *report = send_request(line, request, &err);
   if (!report) return print_error(&err);
   if (report_is_of_plain_set(report) && !topology_reject_option(line, "saveKeys", &err)) return print_error(&err);
-  // Otherwise a build would pass although nothing was checked.
-  if (settings.fail_on[0] && !doc_bool(report, "recording", true) && !doc_i64(report, "operations", 0)) {
-    (void)error_set(&err, ERR_IllegalOperation,
-                    "--failOn needs recorded operations, but recording is off. Start the cluster with --record.");
-    return print_error(&err);
-  }
   return publish_report(line->arena, report, &settings, options_has(line->options, "json") ? PRINT_JSON : PRINT_TEXT);
 }
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/net/security/root_variables.h"
 #include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/ask.h"
 
@@ -35,7 +36,7 @@ static const char *connection_string(const struct test_cluster *cluster) {
   struct arena *a = cluster->arena;
   const char *uri = doc_str(cluster->description, "uri", scheme), *name, *password;
   struct error ignored; // the launcher has already read the same variables
-  if (!access_is_controlled(a, cluster->data) || !access_root_credentials(a, &name, &password, &ignored) || !name)
+  if (!access_is_controlled(a, cluster->data) || !root_variables_read(a, &name, &password, &ignored) || !name)
     return uri;
   return arena_printf(a, "%s%s:%s@%s", scheme, percent_encoded(a, name), percent_encoded(a, password),
                       uri + strlen(scheme));

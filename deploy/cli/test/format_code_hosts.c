@@ -96,6 +96,12 @@ static bool annotated_site(struct arena *a, const struct issue *issue, size_t in
 
 void format_annotations(const struct report *r, struct buf *out) {
   size_t counts[LEVELS] = {0};
+  if (r->missing) {
+    bool fails = report_fails_for_records(r);
+    buf_printf(out, "::%s title=Incomplete report::%s\n", fails ? "error" : "warning",
+               encoded(r->arena, text_plain(r->arena, r->missing), "%"));
+    counts[fails ? LEVEL_ERROR : LEVEL_WARNING]++;
+  }
   if (r->incomplete) {
     buf_printf(out, "::warning title=Incomplete search::%s\n", encoded(r->arena, r->incomplete, "%"));
     counts[LEVEL_WARNING]++;
@@ -168,16 +174,17 @@ static void add_notification(struct arena *a, const char *level, const char *tex
   bson_array_add(all, notification);
 }
 
-// The limits and the notes of --errors are no results, so they describe the tool's invocation.
+// Missing records, and the limits and the notes of --errors, are no results, so they describe the tool's invocation.
 static void append_invocation(const struct report *r, bson_t *run) {
   struct arena *a = r->arena;
   struct bson_array all = {.bson = arena_bson(a)};
   struct array_reader notes = array_at(part_at(a, r->source, "errors"), "notes");
+  if (r->missing) add_notification(a, "error", r->missing, &all);
   if (r->incomplete) add_notification(a, "warning", r->incomplete, &all);
   for (const char *note; array_next_str(&notes, &note);) add_notification(a, "note", note, &all);
   if (all.n)
-    BCON_APPEND(run, "invocations", "[", "{", "executionSuccessful", BCON_BOOL(true), "toolExecutionNotifications",
-                BCON_ARRAY(all.bson), "}", "]");
+    BCON_APPEND(run, "invocations", "[", "{", "executionSuccessful", BCON_BOOL(!r->missing),
+                "toolExecutionNotifications", BCON_ARRAY(all.bson), "}", "]");
 }
 
 void format_sarif(const struct report *r, struct buf *out) {

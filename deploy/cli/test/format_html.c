@@ -70,9 +70,10 @@ static void add_tiles(const struct report *r, struct buf *out) {
 static void add_summary(const struct report *r, struct buf *out) {
   const struct issue *urgent[URGENT_ISSUES];
   size_t omitted, n = report_most_urgent(r, URGENT_ISSUES, urgent, &omitted);
+  if (r->missing) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->missing));
   if (r->incomplete) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->incomplete));
   if (r->warning) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->warning));
-  buf_printf(out, "<p>%s. <span%s>%s</span> %s</p>\n", r->headline, r->n_failing ? " class=\"failing\"" : "",
+  buf_printf(out, "<p>%s. <span%s>%s</span> %s</p>\n", r->headline, report_fails(r) ? " class=\"failing\"" : "",
              html(r, r->verdict), r->uncounted ? html(r, r->uncounted) : "");
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "<p>%s</p>\n", html(r, *gap));
   if (r->errors) buf_printf(out, "<p>%s</p>\n", html(r, r->errors));

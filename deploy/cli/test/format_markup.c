@@ -59,12 +59,17 @@ static void junit_add_issue(const struct report *r, struct buf *out, const struc
 }
 
 void format_junit(const struct report *r, struct buf *out) {
-  size_t failures = 0, cases = r->n_issues + (r->incomplete != NULL);
+  size_t failures = r->missing != NULL, cases = failures + r->n_issues + (r->incomplete != NULL);
   for (size_t i = 0; i < r->n_issues; i++) failures += is_junit_failure(r, &r->issues[i]);
   const char *totals =
       arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", cases + r->n_collections, failures);
   buf_printf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"shardlet\" %s>\n", totals);
   buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, cases - failures);
+  if (r->missing)
+    buf_printf(out,
+               "    <testcase classname=\"shardlet.records\" name=\"complete records\">\n"
+               "      <failure type=\"missing-records\" message=\"%s\"/>\n    </testcase>\n",
+               xml(r, r->missing));
   if (r->incomplete)
     buf_printf(out,
                "    <testcase classname=\"shardlet.errors\" name=\"untried operations\">\n"
@@ -101,6 +106,7 @@ static void markdown_add_summary(const struct report *r, struct buf *out) {
   const struct issue *urgent[URGENT_ISSUES];
   size_t omitted, n = report_most_urgent(r, URGENT_ISSUES, urgent, &omitted);
   buf_printf(out, "# %s\n\n", r->title);
+  if (r->missing) buf_printf(out, "**%s**\n\n", markdown(r, r->missing));
   if (r->incomplete) buf_printf(out, "**%s**\n\n", markdown(r, r->incomplete));
   if (r->warning) buf_printf(out, "**%s**\n\n", markdown(r, r->warning));
   buf_printf(out, "%s. %s %s\n", r->headline, r->verdict, r->uncounted ? markdown(r, r->uncounted) : "");

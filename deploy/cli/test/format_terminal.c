@@ -207,7 +207,7 @@ static void add_summary(const struct report *r, const struct layout *l, struct b
   if (r->chaos_advice) add_paragraph(r, out, 0, r->chaos_advice);
   if (r->advises_keys) add_unsharded(r, out);
   if (r->untested) buf_printf(out, "%s\n", text_plain(r->arena, r->untested));
-  if (!r->errors && (!r->failure || r->n_failing)) buf_printf(out, "%s\n", r->verdict);
+  if (!r->errors && (!r->failure || report_fails(r))) buf_printf(out, "%s\n", r->verdict);
 }
 
 static size_t count_lines(const char *text) {
@@ -249,6 +249,7 @@ static void add_overview(const struct report *r, struct buf *out) {
   size_t other_lines = count_lines(report_repetition(r)) + 2 + (s->n_files > 0) + (s->keys.path != NULL);
   do {
     buf_clear(&text);
+    if (r->missing && !r->errors) add_paragraph(r, &text, 0, r->missing);
     if (r->warning) add_paragraph(r, &text, 0, r->warning);
     buf_printf(&text, "%s: %s\n", r->title, r->headline);
     if (r->failure) add_causes(r, &l, &text);
@@ -269,14 +270,13 @@ void format_failure(const struct report *r, struct buf *out) {
 static void add_errors(const struct report *r, struct buf *out) {
   struct report first_run = *r;
   first_run.n_main_notes = 0;
+  if (r->missing) add_paragraph(r, out, 0, r->missing);
   if (r->incomplete) add_paragraph(r, out, 0, r->incomplete);
   while (first_run.n_issues && finding_is_unhandled(r->issues[first_run.n_issues - 1].first)) first_run.n_issues--;
   if (first_run.n_issues) add_overview(&first_run, out);
   format_errors(r, out);
-  if (first_run.n_issues)
-    buf_printf(out, "%s\n", r->verdict);
-  else
-    format_failure(r, out);
+  if (!first_run.n_issues) format_failure(r, out);
+  if (first_run.n_issues || r->missing) buf_printf(out, "%s\n", r->verdict);
 }
 
 void format_terminal(const struct report *r, struct buf *out) {

@@ -1,6 +1,5 @@
 #include "deploy/cli/test/own_servers.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
@@ -15,9 +14,14 @@
 
 #include "common/base/version.h"
 #include "common/bson/doc.h"
+#include "common/net/security/root_variables.h"
+#include "common/service/options/option_effects.h"
+#include "common/service/options/option_table.h"
 #include "common/workload/error_journal.h"
 #include "common/workload/outage_files.h"
 #include "common/workload/statements.h"
+#include "common/workload/test_run.h"
+#include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/programs.h"
 #include "deploy/cli/cluster/settings.h"
@@ -30,7 +34,7 @@
 
 enum { STOP_POLL_MS = 50 };
 
-static const char settings_file[] = "server.bson", running_suffix[] = ".running";
+static const char settings_file[] = "server.bson";
 
 // --- shardlet test ---
 
@@ -48,6 +52,7 @@ bool own_servers_offer(const struct command_line *line, const bson_t *configure,
                        !strcmp(s->name, "programs") && realpath(s->text, absolute) ? absolute : s->text);
   }
   BSON_APPEND_DOCUMENT(settings, "options", options);
+  BSON_APPEND_BOOL(settings, "declinesAccessControl", access_is_declined(line));
   if (configure) BSON_APPEND_DOCUMENT(settings, "configure", configure);
   const char *link = arena_printf(a, "%s/" OWN_SERVER_PROGRAM, run);
   if (!folder_make(run) || readlink("/proc/self/exe", self, sizeof self - 1) <= 0 || symlink(self, link) != 0 ||
@@ -58,53 +63,56 @@ bool own_servers_offer(const struct command_line *line, const bson_t *configure,
   return true;
 }
 
-size_t own_servers_unreported(const char *run) {
-  DIR *folder = opendir(run);
-  size_t n = 0;
-  if (!folder) return 0;
-  for (const struct dirent *e; (e = readdir(folder));) n += strstr(e->d_name, running_suffix) != NULL;
-  (void)closedir(folder);
-  return n;
-}
-
 // --- one server ---
 
-// Returns the value of one of mongod's options. The others concern storage or are not enforced.
-static const char *argument(int argc, char **argv, const char *name, const char *otherwise) {
-  size_t len = strlen(name);
-  for (int i = 1; i < argc; i++) {
-    if (!strcmp(argv[i], name)) return i + 1 < argc ? argv[i + 1] : "";
-    if (!strncmp(argv[i], name, len) && argv[i][len] == '=') return argv[i] + len + 1;
-  }
-  return otherwise;
+// Returns whether a server parameter concerns logins, encryption, the contents of logs, or faults.
+static bool is_protective(struct arena *a, const char *assignment) {
+  static const char *const parts[] = {"auth", "scram", "tls", "ssl", "ocsp", "ldap", "redact", "enableTestCommands"};
+  const char *name = arena_strndup(a, assignment, strcspn(assignment, "="));
+  for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+    if (strcasestr(name, parts[i])) return true;
+  return false;
 }
 
-static bool read_settings(struct test_cluster *c, int argc, char **argv, struct error *err) {
+// Gives the cluster the protections that mongod's options ask for. The launcher fails if it cannot provide one.
+static void adopt_protections(struct arena *a, const struct options *mongod, struct options *cluster) {
+  size_t n;
+  const char *const *parameters = options_list(mongod, "setParameter", &n);
+  for (size_t i = 0; i < n; i++)
+    if (is_protective(a, parameters[i])) options_set(cluster, "setParameter", parameters[i]);
+  for (const struct option *x = security_group.options; x->name; x++)
+    if (options_has(mongod, x->name)) options_set(cluster, x->name, options_string(mongod, x->name, "true"));
+  if (options_has(mongod, "maxConns")) options_set(cluster, "maxConns", options_string(mongod, "maxConns", ""));
+  if (options_has(mongod, "noscripting") ||
+      strcasecmp(options_string(mongod, "javascriptEnabled", "true"), "true") != 0)
+    options_set(cluster, "noscripting", "true");
+}
+
+static bool read_settings(struct test_cluster *c, const struct options *mongod, char **argv, struct error *err) {
   struct arena *a = c->arena;
   size_t len;
   const char *data = file_contents(a, arena_printf(a, "%s/%s", c->run, settings_file), &len);
   if (!data || !doc_validate((const uint8_t *)data, len, err))
     return error_set(err, ERR_BadValue, OWN_SERVER_PROGRAM " works only inside of 'shardlet test'.");
   const bson_t *settings = arena_bson_view(a, (const uint8_t *)data, len);
+  if (!root_variables_check(a, mongod, ENTRY_DAEMON, doc_bool(settings, "declinesAccessControl", false), err))
+    return false;
+  root_variables_forget(); // mongod creates no user from them, so the suite expects the localhost exception
   const struct option *table =
       options_join(a, options_join(a, cluster_group.options, up_group.options), rules_group.options);
   c->options = options_parse(a, options_join(a, table, security_group.options), 1, argv, err);
   c->configure = part_at(a, settings, "configure");
   // The suite deletes the directory afterwards, but it may restart the server on it before.
-  const char *path = argument(argc, argv, "--dbpath", NULL);
+  const char *path = options_string(mongod, "dbpath", NULL);
   if (path) options_set(c->options, "data", arena_printf(a, "%s/shardlet", path));
   options_set(c->options, "setParameter", "syncFiles=false");
-  for (int i = 1; i + 1 < argc; i++) {
-    bool enables_tests = !strcmp(argv[i], "--setParameter") &&
-                         !strncmp(argv[i + 1], "enableTestCommands=", strlen("enableTestCommands="));
-    if (enables_tests) options_set(c->options, "setParameter", argv[i + 1]);
-  }
+  adopt_protections(a, mongod, c->options);
   for (bson_iter_t it = doc_iter(part_at(a, settings, "options")); bson_iter_next(&it);)
     options_set(c->options, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
   options_set(c->options, "port", "0");
-  options_set(c->options, "routerPort", argument(argc, argv, "--port", "27017"));
-  options_set(c->options, "bind", argument(argc, argv, "--bind_ip", "127.0.0.1"));
-  c->stand_in = argument(argc, argv, "--replSet", "");
+  options_set(c->options, "routerPort", options_string(mongod, "port", "27017"));
+  options_set(c->options, "bind", options_string(mongod, "bind_ip", "127.0.0.1"));
+  c->stand_in = options_string(mongod, "replSet", "");
   return true;
 }
 
@@ -161,8 +169,9 @@ static int64_t election_ms(const struct options *o, int64_t failover_ms) {
 }
 
 // Replaces this process with one mongod, which the suite initiates itself. Returns false after an error.
-static bool become_mongod(const struct test_cluster *c, int argc, char **argv, struct error *err) {
-  enum { OWN_WORDS = 10 };
+static bool become_mongod(const struct test_cluster *c, const struct options *mongod, int argc, char **argv,
+                          struct error *err) {
+  enum { OWN_WORDS = 12 };
   struct arena *a = c->arena;
   const struct options *o = c->options;
   size_t n;
@@ -177,6 +186,9 @@ static bool become_mongod(const struct test_cluster *c, int argc, char **argv, s
   *end++ = arena_printf(a, "--setParameter=failoverTimeMillis=%lld", (long long)failover_ms);
   if (options_has(o, "realistic")) *end++ = "--setParameter=realisticFailures=true";
   if (options_has(o, "rollbacks")) *end++ = "--setParameter=rollbacks=true";
+  if (options_has(o, "noscripting") && !options_has(mongod, "noscripting")) *end++ = "--noscripting";
+  if (options_has(o, "maxConns") && !options_has(mongod, "maxConns"))
+    *end++ = arena_printf(a, "--maxConns=%s", options_string(o, "maxConns", ""));
   // A suite stops its servers at its end, so a period of quiescence would only delay the run.
   *end++ = "--setParameter=shutdownTimeoutMillisForSignaledShutdown=0";
   for (size_t i = 0; i < n; i++) *end++ = arena_printf(a, "--setParameter=%s", parameters[i]);
@@ -209,14 +221,18 @@ static void await_signal(const struct test_cluster *c) {
 int own_server_main(struct arena *a, int argc, char **argv) {
   struct test_cluster c = {.arena = a, .run = dirname(arena_strdup(a, argv[0]))};
   struct error err = {0};
-  if (argument(argc, argv, "--version", NULL)) return printf("db version v%s\n", shardlet_version) < 0;
-  if (!read_settings(&c, argc, argv, &err)) return print_error(&err);
+  // An option that mongod does not know or rejects may be a protection, so it is an error here too.
+  struct options *mongod = options_parse(a, option_table(a, false), argc, argv, &err);
+  if (!mongod || !options_normalize(a, mongod, &err)) return print_error(&err);
+  if (options_has(mongod, "version")) return printf("db version v%s\n", shardlet_version) < 0;
+  if (!read_settings(&c, mongod, argv, &err)) return print_error(&err);
   if (access(arena_printf(a, "%s/" ERROR_JOURNAL_FILE, c.run), F_OK) == 0) (void)setenv(ERRORS_VARIABLE, "1", 1);
-  if (topology_is_plain(c.options) && !become_mongod(&c, argc, argv, &err)) return print_error(&err);
+  if (topology_is_plain(c.options) && !become_mongod(&c, mongod, argc, argv, &err)) return print_error(&err);
   int code = test_cluster_start(&c);
   if (code) return code;
-  const char *mark = arena_printf(a, "%s/%ld%s", c.run, (long)getpid(), running_suffix);
-  (void)file_replace(mark, "", 0, false);
+  const char *mark = arena_printf(a, "%s/%ld" UNSAVED_SUFFIX, c.run, (long)getpid());
+  const char *name = arena_printf(a, "the suite's own server on port %ld", options_int(c.options, "routerPort", 0));
+  (void)file_replace(mark, name, strlen(name), false);
   // mongodb-memory-server waits for these lines of MongoDB's log.
   (void)printf("Waiting for connections\n%s",
                *c.stand_in ? "Transition to primary complete; database writes are now permitted\n" : "");

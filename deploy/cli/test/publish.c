@@ -89,7 +89,7 @@ int publish_report(struct arena *a, const bson_t *reply, const struct report_set
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct report r;
   report_read(a, reply, s, &r);
-  bool as_error = printing == PRINT_FAILURE && r.n_failing;
+  bool as_error = printing == PRINT_FAILURE && report_fails(&r);
   if (printing == PRINT_TEXT || as_error) format_terminal(&r, &text);
   if (printing == PRINT_JSON) format_json(&r, &text);
   (void)fputs(buf_str(&text), as_error ? stderr : stdout);
@@ -98,11 +98,13 @@ int publish_report(struct arena *a, const bson_t *reply, const struct report_set
   const char *in_actions = getenv("GITHUB_ACTIONS");
   buf_clear(&text);
   if (in_actions && !strcmp(in_actions, "true") && printing != PRINT_FAILURE) format_annotations(&r, &text);
+  // A script that looks only at the findings in the JSON would not learn why the check has failed.
+  if (printing == PRINT_JSON && report_fails_for_records(&r)) buf_printf(&text, "%s\n", text_plain(a, r.missing));
   if (printing == PRINT_JSON) format_failure(&r, &text);
   if (printing != PRINT_FAILURE) buf_printf(&text, "%s", report_repetition(&r));
   (void)fputs(buf_str(&text), printing == PRINT_TEXT ? stdout : stderr);
   (void)fflush(stdout);
-  return !written || r.n_failing;
+  return !written || report_fails(&r);
 }
 
 void publish_causes(struct arena *a, const bson_t *reply, const struct report_settings *s) {

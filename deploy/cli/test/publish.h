@@ -10,7 +10,7 @@
 enum report_printing {
   PRINT_TEXT,
   PRINT_JSON,
-  PRINT_FAILURE, // prints the text on standard error, and only if a finding fails the run
+  PRINT_FAILURE, // prints the text on standard error, and only if the report fails the run
 };
 
 // Writes a file, and keeps its old contents if the disk is full.
@@ -21,7 +21,7 @@ bool publish_stream(struct arena *a, const struct output_file *file, print_fn pr
                     struct error *err);
 // Checks before a run that the file of --saveKeys can be updated.
 bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);
-// Publishes the reply of shardletReport. Returns 1 if a finding fails the run or a file cannot be written, otherwise 0.
+// Publishes the reply of shardletReport. Returns 1 if it fails the run or a file cannot be written, otherwise 0.
 int publish_report(struct arena *a, const bson_t *reply, const struct report_settings *s,
                    enum report_printing printing);
 // Prints only the possible causes of a failed command, on standard error. Prints nothing if there are none.

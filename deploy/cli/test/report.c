@@ -25,7 +25,8 @@ static struct totals count_issues(const struct report *r) {
   return t;
 }
 
-// Returns the first sentence of the verdict. It says "No findings" only if the report has no new finding at all.
+// Returns the first sentence of the verdict. It says "No findings" only if the report has no new finding at all,
+// and lacks no records.
 static const char *count_text(const struct report *r, const struct totals *t, const char *noun) {
   struct arena *a = r->arena;
   const char *others = NULL, *clean_ups = text_count(a, t->clean_ups, "clean-up");
@@ -34,6 +35,7 @@ static const char *count_text(const struct report *r, const struct totals *t, co
   if (t->clean_ups)
     others = arena_printf(a, "%s%s%s with deleteMany({})", others ? others : "", others ? " and " : "", clean_ups);
   if (t->fresh) return arena_printf(a, "%s.", text_count(a, t->fresh, noun));
+  if (r->missing) return arena_printf(a, "The report is incomplete, so there may be %ss that it does not show.", noun);
   if (!others) return arena_printf(a, "No %ss.", noun);
   return arena_printf(a, "Nothing is urgent. --report report.json lists %s.", others);
 }
@@ -48,6 +50,7 @@ static const char *verdict(const struct report *r) {
     text =
         arena_printf(a, "%s Failed: %s reached no handler.", text, text_count(a, (int64_t)r->n_new_unhandled, "error"));
   if (t.failing) return arena_printf(a, "%s Failed: --failOn matches %s.", text, text_count(a, t.failing, noun));
+  if (report_fails_for_records(r)) return arena_printf(a, "%s Failed: --failOn needs complete records.", text);
   if (!t.fresh || !r->settings->fail_on[0] || r->failure || r->n_failing) return text;
   return arena_printf(a, "%s None fails the run.", text);
 }
@@ -92,12 +95,24 @@ void report_read(struct arena *a, const bson_t *reply, const struct report_setti
   read_chaos(r);
   read_causes(r);
   read_notes(r);
-  r->verdict = verdict(r);
   read_omissions(r);
+  r->verdict = verdict(r);
   r->headline = arena_printf(a, "%s on %s", text_count(a, doc_i64(reply, "operations", 0), "operation"),
                              text_count(a, (int64_t)r->n_collections, "collection"));
 }
 
+bool report_lacks_records(const bson_t *reply) {
+  return doc_has(reply, "missing");
+}
+
+bool report_fails_for_records(const struct report *r) {
+  return r->missing && r->settings->fail_on[0];
+}
+
+bool report_fails(const struct report *r) {
+  return r->n_failing || report_fails_for_records(r);
+}
+
 const char *report_repetition(const struct report *r) {
-  return (r->failure || r->n_failing) && r->settings->repetition ? r->settings->repetition : "";
+  return (r->failure || report_fails(r)) && r->settings->repetition ? r->settings->repetition : "";
 }

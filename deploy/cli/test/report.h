@@ -96,7 +96,7 @@ struct report {
   const char *delay_note;     // the note that this cluster delays change events, or NULL
   const char *untested;       // sentences about the tests that the run seems to include but does not; may be NULL
   const char *uncounted;      // a sentence about the operations of the tests, or NULL
-  const char *warning;        // precedes everything else; may be NULL
+  const char *warning;        // precedes the headline; may be NULL
   const char **gaps;          // sentences about the operations without a source line; ends with NULL
   const char *repairable_gap; // the first of them whose remedy restores the hook's lines, or NULL
   const char **of_tests;      // one line for each shape that belongs to the tests; ends with NULL
@@ -105,6 +105,7 @@ struct report {
   const char *chaos_advice;   // explains a crash, or suggests another kind; NULL if the command has failed
   const char *errors;         // a summary of the runs; NULL without --errors
   const char *incomplete;     // states that --errors has left operations untried, and precedes `warning`; may be NULL
+  const char *missing;        // states that records are missing, and precedes `incomplete`; may be NULL
   const char **events;        // one line for each injected fault; ends with NULL
   const char **faults;        // the same without times and repetitions, if the command has failed; ends with NULL
   const char *verdict;        // counts the issues, and states whether they fail the run
@@ -115,6 +116,13 @@ struct report {
 };
 
 void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r);
+
+// Returns whether the daemons' reply says that it lacks records.
+bool report_lacks_records(const bson_t *reply);
+// Returns whether --failOn fails the run because records are missing.
+bool report_fails_for_records(const struct report *r);
+// Returns whether that or a finding fails the run.
+bool report_fails(const struct report *r);
 
 // Returns the lines that say how to repeat a failed run, or "".
 const char *report_repetition(const struct report *r);

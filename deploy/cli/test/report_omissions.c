@@ -119,6 +119,13 @@ static const char *unmatched_rules_text(const struct report *r) {
                       rules, example);
 }
 
+static const char *missing_text(const struct report *r) {
+  const char *text = "Incomplete report:", *reason;
+  for (struct array_reader all = array_at(r->source, "missing"); array_next_str(&all, &reason);)
+    text = arena_printf(r->arena, "%s %s", text, reason);
+  return report_lacks_records(r->source) ? text : NULL;
+}
+
 void read_omissions(struct report *r) {
   struct arena *a = r->arena;
   int64_t of_tests = doc_i64(r->source, "testOperations", 0);
@@ -128,6 +135,7 @@ void read_omissions(struct report *r) {
   if (of_tests)
     r->uncounted = arena_printf(a, "Not counted: %s of the tests themselves.%s", text_count(a, of_tests, "operation"),
                                 test_files_text(r));
+  r->missing = missing_text(r);
   r->warning = unmatched_rules_text(r);
   r->untested = untested_text(r);
 }

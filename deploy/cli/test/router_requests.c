@@ -1,10 +1,12 @@
 #include "deploy/cli/test/router_requests.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/test_run.h"
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/primary_call.h"
 
@@ -69,9 +71,18 @@ static bool stop_chaos(struct operation *op, struct fleet *f, const bson_t **in_
   return call_any(op, f, command, in_force, err);
 }
 
+// New settings begin a new report, so the records that the last launch has lost do not make it incomplete.
+static void begin_report(struct operation *op, struct fleet *f) {
+  struct error ignored; // the next report then mentions the loss
+  const bson_t *report;
+  bson_t *command = ARENA_BCON(op->arena, "shardletReport", BCON_INT32(1), "clear", BCON_BOOL(true));
+  if (!f->settings.first && !getenv(RUN_VARIABLE)) (void)call_any(op, f, command, &report, &ignored);
+}
+
 bool router_configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
   *in_force = NULL;
   if (!f->settings.configure) return access(configured_mark, F_OK) != 0 || stop_chaos(op, f, in_force, err);
+  begin_report(op, f);
   int mark = open(configured_mark, O_CREAT | O_WRONLY | O_CLOEXEC, 0666);
   if (mark >= 0) (void)close(mark);
   return router_call(op, f, f->settings.configure, in_force, err) || error_prefix(err, "Cannot configure the cluster");

@@ -113,9 +113,8 @@ static void send_repair(const struct test_cluster *c, const char *command, const
   (void)launcher_request(c->arena, c->data, request, &reply, &ignored);
 }
 
-// Routers and the members of a plain set keep the records in memory. If one was killed, it must stay down, so that the
-// report mentions the loss.
-static bool keeps_records(const struct test_cluster *c, const bson_t *member) {
+// One running router, or one member of a plain set, is enough for the report.
+static bool can_report(const struct test_cluster *c, const bson_t *member) {
   return topology_is_plain(c->options) || !strcmp(doc_str(member, "set", ""), ROUTER_SET);
 }
 
@@ -127,16 +126,23 @@ void test_cluster_repair(const struct test_cluster *c, const bson_t *status) {
   // A daemon that does not respond cannot show its other faults, so all repairs are sent.
   send_repair(c, "continue", NULL);
   send_repair(c, "join", NULL);
+  bool has_reporter = false;
   for (const bson_t **m = members; *m; m++) {
     const char *name = doc_str(*m, "name", "");
     if (is_down(*m)) {
-      if (!keeps_records(c, *m)) send_repair(c, "revive", name);
+      if (!can_report(c, *m)) send_repair(c, "revive", name);
       continue;
     }
+    has_reporter |= can_report(c, *m);
     send_repair(c, "delay", name);
     send_repair(c, "lag", name);
   }
   send_repair(c, "release", NULL);
+  if (has_reporter) return;
+  struct error ignored; // the request for the report then fails
+  const bson_t *reply;
+  (void)launcher_request(c->arena, c->data, ARENA_BCON(c->arena, "do", "revive", "wait", BCON_BOOL(true)), &reply,
+                         &ignored);
 }
 
 const bson_t *test_cluster_report(const struct test_cluster *c, struct error *err) {

@@ -24,7 +24,7 @@ int test_cluster_start(struct test_cluster *c);
 // Returns the launcher's reply to "status", or an empty document after an error.
 const bson_t *test_cluster_status(const struct test_cluster *c);
 // Ends the injected faults, because the report would wait for them. Does nothing if `status` shows no fault. Ignores
-// errors, and does not wait for elections.
+// errors, and waits only if no daemon that can write the report is running.
 void test_cluster_repair(const struct test_cluster *c, const bson_t *status);
 // Stops chaos and returns the report, or NULL after an error.
 const bson_t *test_cluster_report(const struct test_cluster *c, struct error *err);

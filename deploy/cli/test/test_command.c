@@ -26,6 +26,7 @@
 #include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/repetition.h"
+#include "deploy/cli/test/report.h"
 #include "deploy/cli/text.h"
 
 struct test_run {
@@ -53,7 +54,7 @@ static bool read_options(struct test_run *t, struct error *err) {
   if (line->n_before_dashes || !line->n_words)
     return error_set(err, ERR_BadValue, "shardlet test: put the command after '--', as in: shardlet test -- npm test");
   const char *folder = options_string(line->options, "data", NULL);
-  if (!stored_settings_restore(line, folder, err) || !access_check_unused_root(line, folder, true, err) ||
+  if (!stored_settings_restore(line, folder, err) || !access_check_root(line, folder, err) ||
       !methods_select(line, err) || !topology_select(line, folder, err) || !environment_check(line, err))
     return false;
   command_line_default(line, "port", "0");
@@ -128,10 +129,6 @@ static const bson_t *fetch_report(const struct test_run *t, const bson_t *status
   if (t->only_explains && (!t->report.exit_code || child_caught_signal())) return NULL;
   test_cluster_repair(&t->cluster, status);
   if (t->only_explains) return test_cluster_report(&t->cluster, &err);
-  size_t lost = own_servers_unreported(t->run);
-  if (lost)
-    (void)fprintf(stderr, "Warning: the report lacks the operations of %s that the command started and killed.\n",
-                  text_count(t->arena, (int64_t)lost, "server"));
   const bson_t *report = test_cluster_report(&t->cluster, &err);
   if (!report) {
     (void)fputs("shardlet test: cannot get the report. ", stderr);
@@ -150,9 +147,10 @@ static bool was_used(struct arena *a, const bson_t *report) {
 // Returns the exit code that the report asks for.
 static int conclude(const struct test_run *t, const bson_t *report) {
   bool json = options_has(t->line->options, "json"), used = was_used(t->arena, report);
-  if (used && !json) (void)putchar('\n');
-  int code = publish_report(t->arena, report, &t->report, json ? PRINT_JSON : used ? PRINT_TEXT : PRINT_FAILURE);
-  if (used) return code;
+  bool is_shown = used || report_lacks_records(report);
+  if (is_shown && !json) (void)putchar('\n');
+  int code = publish_report(t->arena, report, &t->report, json ? PRINT_JSON : is_shown ? PRINT_TEXT : PRINT_FAILURE);
+  if (is_shown) return used ? code : 1;
   (void)fputs("shardlet test: no operation reached the cluster.\n", stderr);
   if (t->report.exit_code)
     (void)fprintf(stderr,
@@ -199,6 +197,13 @@ static const bson_t *run_once(struct test_run *t) {
   return report;
 }
 
+// A baseline that lacks findings would make a later run fail on code that has not changed.
+static int refuse_baseline(const struct test_run *t, const bson_t *report) {
+  (void)conclude(t, report);
+  (void)fputs("shardlet test: the report is incomplete, so no baseline was written.\n", stderr);
+  return 1;
+}
+
 // An interrupted search, or one that has tested another server, leaves the old file as it is.
 static int save_baseline(struct test_run *t) {
   struct baseline_search *search = baseline_search_new(t->arena, t->cluster.configure);
@@ -206,6 +211,7 @@ static int save_baseline(struct test_run *t) {
   while ((t->cluster.configure = baseline_search_next(search))) {
     report = run_once(t);
     if (!report || child_caught_signal()) return 1;
+    if (report_lacks_records(report)) return refuse_baseline(t, report);
     if (!was_used(t->arena, report)) return conclude(t, report);
     baseline_search_add(search, report, t->report.exit_code);
   }
@@ -274,6 +280,7 @@ static int run_with_errors(struct test_run *t) {
       (void)fputs("shardlet test: the search is incomplete, so no baseline was written.\n", stderr);
     return interruption ? interruption : verdict;
   }
+  if (report_lacks_records(report)) return refuse_baseline(t, report);
   struct baseline_search *accepted = baseline_search_new(t->arena, t->cluster.configure);
   baseline_search_adopt(accepted, report, t->report.exit_code, error_search_runs(t->errors));
   t->report.baseline = baseline_search_result(accepted);

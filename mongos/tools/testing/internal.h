@@ -6,12 +6,16 @@
 #include "common/base/map.h"
 #include "common/tools/tracker/occurrences.h"
 #include "common/tools/tracker/records.h"
+#include "common/tools/tracker/report_parts.h"
 #include "common/tools/tracker/requests.h"
 #include "common/tools/tracker/sites.h"
 #include "mongos/analysis/subject.h"
 #include "mongos/routing/placement.h"
 #include "mongos/tools/testing/peers.h"
 #include "mongos/tools/testing/testing.h"
+
+// The settings are the only document of this collection in the database `config`.
+#define SETTINGS_COLLECTION "shardletTesting"
 
 struct testing {
   struct router *rt;
@@ -30,6 +34,10 @@ struct testing {
   struct map *spreads;       // namespace -> struct spread (spread.c)
   struct map *needless_keys; // collection name -> int64_t, the length of its streak (postponed.c)
   struct map *postponed;     // the set of namespaces whose default key is postponed
+
+  int64_t registered_clears; // tracker->clears at the last registration, or -1 (recorders.c)
+  int64_t registration_ms;   // the monotonic time at which the registration in progress began, or 0
+  bool is_announcing;
 };
 
 static inline struct testing *testing_of(const struct request *r) {
@@ -47,6 +55,16 @@ struct tracker *router_tracker_new(struct router *rt);
 bool run_configure(struct request *r, bson_t *reply, struct error *err);
 bool run_label(struct request *r, bson_t *reply, struct error *err);
 bool run_reload(struct request *r, bson_t *reply, struct error *err);
+
+// recorders.c: the list of the routers that record.
+void recorders_announce(struct testing *t, const bson_t *settings); // Takes the stored settings. Does not yield.
+void recorders_register(struct request *r);                         // Call it after recording a request. May yield.
+// Returns an array in the operation's arena, or NULL after an error. Call it before asking for the records. May yield.
+const bson_t *recorders_list(struct operation *op, struct router *rt, struct error *err);
+// Notes the routers that have not answered. Does not yield.
+void recorders_check(struct report_draft *x, const bson_t *recorders);
+// Removes the entries that a cleared report has dealt with. Logs a failure. May yield.
+void recorders_clear(struct operation *op, struct router *rt, const struct report_draft *x, const bson_t *recorders);
 
 // inspect.c: questions about a collection. These functions may yield, and allocate from the operation's arena.
 // Runs a command in the database of `ns`. Destroys `body`. Returns NULL and sets *err on failure.

@@ -51,10 +51,14 @@ static bool gather(struct report *x, struct error *err) {
   struct peer_reply *replies;
   size_t n;
   BCON_APPEND(body, "_shardletRecords", BCON_INT32(1), "clear", BCON_BOOL(clear));
-  if (!other_routers_call(x->r->op, rt, body, &replies, &n, err)) return false;
+  const bson_t *recorders = recorders_list(x->r->op, rt, err);
+  if (recorders == NULL || !other_routers_call(x->r->op, rt, body, &replies, &n, err)) return false;
   tracker_export(process_tracker, clear, own);
   draft_merge(&x->draft, "router", rt->host_port, own);
-  for (size_t i = 0; i < n; i++) draft_merge(&x->draft, "router", replies[i].name, replies[i].reply);
+  for (size_t i = 0; i < n; i++)
+    if (replies[i].reply != NULL) draft_merge(&x->draft, "router", replies[i].name, replies[i].reply);
+  recorders_check(&x->draft, recorders);
+  if (clear) recorders_clear(x->r->op, rt, &x->draft, recorders);
   return true;
 }
 
@@ -380,7 +384,7 @@ static bool build(struct report *x, bson_t *reply, struct error *err) {
   if (!gather(x, err) || !each_collection(x, inspect, err)) return false;
   chaos_append_report(op, rt, clear, own_chaos);
   if (getenv(STAND_IN_VARIABLE) != NULL && !saved_records_write(x->draft.arena, x->draft.all, chaos, err)) return false;
-  size_t servers = saved_records_read(op, x->draft.all, clear, take_saved_chaos, &chaos);
+  size_t servers = saved_records_read(op, &x->draft, clear, take_saved_chaos, &chaos);
   draft_append_totals(&x->draft, reply);
   if (servers > 0) doc_append_num(reply, "servers", (int64_t)servers);
   if (!each_collection(x, note_used_rule, err) || !append_collections(x, reply, err)) return false;
@@ -393,7 +397,7 @@ static bool build(struct report *x, bson_t *reply, struct error *err) {
 bool run_report(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct report x = {.r = r,
-                     .draft = {.arena = a, .all = records_new(), .notes.bson = arena_bson(a)},
+                     .draft = report_draft_new(a),
                      .collections.bson = arena_bson(a),
                      .families = map_new(),
                      .family_of = map_new(),

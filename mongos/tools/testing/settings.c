@@ -4,9 +4,6 @@
 #include "mongos/routing/shard_call.h"
 #include "mongos/tools/testing/internal.h"
 
-// The settings are the only document of this collection in the database `config`.
-#define SETTINGS_COLLECTION "shardletTesting"
-
 // Two reads of the settings may finish in either order.
 static void apply_if_newer(struct testing *t, const bson_t *doc) {
   const struct testing_settings *s = &t->tracker->settings;
@@ -20,7 +17,9 @@ bool testing_load(struct operation *op, struct router *rt, struct error *err) {
   const bson_t **docs;
   size_t n;
   if (!catalog_find(op, rt->config, SETTINGS_COLLECTION, arena_bson(op->arena), NULL, 1, &docs, &n, err)) return false;
-  if (n > 0) apply_if_newer(rt->testing, docs[0]);
+  if (n == 0) return true;
+  apply_if_newer(rt->testing, docs[0]);
+  recorders_announce(rt->testing, docs[0]);
   return true;
 }
 
@@ -48,6 +47,7 @@ static bool store(struct request *r, const bson_t *changes, struct error *err) {
   const bson_t *reply;
   if (!config_call(r->op, rt, "config", body, true, &reply, err)) return false;
   apply_if_newer(rt->testing, part_at(a, reply, "value"));
+  recorders_announce(rt->testing, part_at(a, reply, "value"));
   // A router that does not answer reads the settings when it starts, and then every ten seconds.
   struct peer_reply *replies;
   size_t n;

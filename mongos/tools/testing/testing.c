@@ -25,17 +25,19 @@ struct testing *testing_new(struct router *rt) {
   if (set_name != NULL && set_name[0] != '\0') t->set_name = arena_strdup(rt->arena, set_name);
   t->needless_keys = map_new();
   t->postponed = map_new();
+  t->registered_clears = -1;
   return t;
 }
 
 // A router of a run may be restarted. A router that stands in for a server saves its records at each report instead.
 static void save_records(const struct tracker *tracker) {
-  bool is_empty = tracker->records->operations == 0 && map_count(tracker->records->findings) == 0;
-  if (is_empty || getenv(STAND_IN_VARIABLE) != NULL) return;
+  if (getenv(STAND_IN_VARIABLE) != NULL) return;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct error err;
   bson_t *fields = ARENA_BCON(a, "ownCluster", BCON_BOOL(true));
-  if (!saved_records_write(a, tracker->records, fields, &err))
+  if (records_are_empty(tracker->records) || saved_records_write(a, tracker->records, fields, &err))
+    saved_records_mark("router", false);
+  else
     log_warn("SHARDING", "Failed to save the records", "error:e", &err);
 }
 
@@ -134,11 +136,13 @@ void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
   if (err != NULL && err->code == ERR_Unauthorized) return;
   if (t->tracker->settings.record) record(r, reply, err, rejections);
   if (r->command == NULL) return;
+  tracker_note_unrecorded(r);
   bool application = t->tracker->settings.strict && testing_is_application(r);
   if (r->conn != NULL) attempts_finish(r, err);
   if (r->command->flags & CMD_WRITE) rules_finish(r, err == NULL);
   if (r->command->flags & CMD_ENDS_TRANSACTION && r->has_lsid) transaction_note_end(r, err, resume_deferred);
   if (application && err == NULL) order_finish(r, reply);
+  recorders_register(r);
 }
 
 enum { ADMIN = CMD_ADMIN_ONLY };

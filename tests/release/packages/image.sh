@@ -324,8 +324,8 @@ case_bitnami() {
   done
   start -e MONGODB_ROOT_PASSWORD=value "${root[@]}" "$slim"
   remove
-  start -e MONGODB_ROOT_PASSWORD=value "$slim" mongod
-  [[ $(docker logs "$name" 2>&1) == *'MONGODB_ROOT_PASSWORD is ignored'* ]] || fail "a password was ignored without a warning"
+  rejects 'add --noauth' -e MONGODB_ROOT_PASSWORD=value "$slim" mongod
+  start -e MONGODB_ROOT_PASSWORD=value "$slim" mongod --noauth
 }
 
 [[ $# -gt 0 ]] || set -- legacy_shell paths bitnami health small_container tools interrupted_initialization users libraries copied_program slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic

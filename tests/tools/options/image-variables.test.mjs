@@ -44,7 +44,6 @@ for (const [command, env, expected] of [
   ['mongod', credentials(write('padded', 'root \r\n')), { code: 1, stderr: /ends with a space/ }],
   ['shardd', rootUser, { stdout: /^--auth .*<:> b/ }],
   ['mongos', rootUser, { stdout: /^--auth .*<:> +$/m }],
-  ['bash -c mongod', rootUser, { stderr: /ROOT_PASSWORD is ignored/ }],
   ['mongos', { SHARDLET_KEY_FILE: 'unused' }, { stdout: /^ *<:>/ }],
   ['mongos', { SHARDLET_KEY_FILE: 'key', ...rootUser }, { stdout: /^--keyFile key .*AuthBypass=false/ }],
   ['shardd', { SHARDLET_KEY_FILE: write('kept', 'earlier') }, { stdout: /^--keyFile kept/, stderr: /stays on/ }],

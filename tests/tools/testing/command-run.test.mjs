@@ -8,15 +8,14 @@ import { expectExit, program, shardlet, start, write } from '../../support/progr
 
 const small = ['test', '--shards', '1'];
 
-test('an unused cluster and unused credentials cause warnings', async () => {
-  const { stderr } = await shardlet([...small, '--', 'true'], { MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD: 'p' });
+test('an unused cluster causes a warning', async () => {
+  const { stderr } = await shardlet([...small, '--', 'true']);
   assert.match(stderr, /no operation reached the cluster/);
-  assert.match(stderr, /MONGO_INITDB_ROOT_USERNAME is set but is ignored without --auth/);
 });
 
 test('report --failOn does not pass on a cluster that records nothing', async () => {
   const cluster = await launchCluster({ shards: 1 });
-  await assert.rejects(cluster.report({ failOn: 'all' }), /recording is off/);
+  await assert.rejects(cluster.report({ failOn: 'all' }), /Recording is off/);
   await cluster.stop();
 });
 
