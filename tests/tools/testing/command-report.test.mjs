@@ -86,7 +86,7 @@ test('--saveKeys updates a configuration file, which --config reads back', async
     const client = new MongoClient(process.env.MONGODB_URI);
     console.log(JSON.stringify((await client.db('admin').command({ shardletConfigure: 1 })).shardKeys));
     await client.close();`);
-  const { stdout } = await shardlet(['test', '--config', config, '--', process.execPath, 'settings.mjs']);
+  const { stdout } = await shardlet(['test', '--config', config, '--auth=false', '--', process.execPath, 'settings.mjs']);
   assert.deepEqual(JSON.parse(stdout).find(rule => rule.pattern === `shop.${collection}`).key, { [field]: 1 });
 });
 
