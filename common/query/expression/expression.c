@@ -62,6 +62,7 @@ bool let_evaluate_within(struct arena *a, const bson_t *let, struct budget *oute
   struct budget budget = {.left = BUDGET_ROUND, .look = limit_let, .ctx = &limit};
   struct variables vars = {.arena = a, .no_document = true, .now_ms = clock_wall_ms(), .budget = &budget};
   vars.folding = (struct budget){.left = LET_WORK, .look = leave_unfolded};
+  vars.metadata = &vars.no_metadata;
   bson_t *so_far = arena_bson(a), *none = arena_bson(a);
   for (bson_iter_t it = doc_iter(let); bson_iter_next(&it);) {
     struct expr_parser p = {.arena = a, .vars = &vars, .err = err};
@@ -234,7 +235,7 @@ static bool parse_path(struct expr_parser *p, struct expression *e, const char *
   return true;
 }
 
-static bool document_there(const struct expr_parser *p) {
+bool expr_check_document(const struct expr_parser *p) {
   return !p->vars->no_document ||
          error_set(p->err, ERR_LET_READS_FIELD,
                    "Command let Expression tried to access a field, but this is not allowed because Command let "
@@ -257,7 +258,7 @@ static struct expression *parse_field_path(struct expr_parser *p, const char *pa
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->eval = eval_path;
   e->reads_field = !read_bound(p, "CURRENT", e);
-  if (e->reads_field && !document_there(p)) return NULL;
+  if (e->reads_field && !expr_check_document(p)) return NULL;
   if (!*path) return error_null(p->err, 16872, "'$' by itself is not a valid FieldPath");
   return parse_path(p, e, path) ? e : NULL;
 }
@@ -295,7 +296,7 @@ static struct expression *parse_system_variable(struct expr_parser *p, const cha
   if (strcmp(name, "ROOT") == 0 || strcmp(name, "CURRENT") == 0) {
     e->eval = name[0] == 'R' ? eval_root : e->n ? eval_path : eval_current;
     e->reads_field = true;
-    if (!document_there(p)) return NULL;
+    if (!expr_check_document(p)) return NULL;
   } else if (strcmp(name, "NOW") == 0) {
     e->eval = eval_now;
     e->extra = p->vars;

@@ -209,4 +209,7 @@ size_t array_length(const bson_value_t *array);
 // Returns the elements of an array. They point into the array's bytes.
 bson_value_t *array_elements(struct arena *a, const bson_value_t *array, size_t *n);
 
+// Fails with p->err while a command's `let` is parsed, because no document exists yet.
+[[nodiscard]] bool expr_check_document(const struct expr_parser *p);
+
 #endif

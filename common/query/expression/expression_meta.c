@@ -30,6 +30,7 @@ static bool parse_meta(struct expr_parser *p, struct expression *e, const bson_v
   struct metadata *m = p->vars->metadata;
   for (size_t i = 0; i < META_KINDS; i++) {
     if (!value_equals_text(spec, KINDS[i].name)) continue;
+    if (!expr_check_document(p)) return false;
     if (!m->given[i] && i == META_SORT_KEY)
       return error_set(p->err, ERR_BadValue, "cannot use sortKey $meta projection without a sort");
     if (!m->given[i])

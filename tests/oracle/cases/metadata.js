@@ -157,3 +157,9 @@ aggregate([{$sort: {_id: -1}}, {$limit: 3}, {$set: {m: {$meta: 'sortKey'}}}])
 aggregate([{$match: {$text: {$search: 'tea'}}}, {$unionWith: 'o'}, {$set: {m: {$meta: 'textScore'}}}])
 //= error 40218 Location40218
 //: PlanExecutor error during aggregation :: caused by :: query requires text score metadata, but it is not available
+run({find: 'c', let: {x: {$meta: 'textScore'}}})
+//= error 4890500 Location4890500
+//: Command let Expression tried to access a field, but this is not allowed becauseCommand let Expressions run before the query examines any documents.
+aggregate([{$set: {x: '$$x'}}], {let: {x: {$meta: 'geoNearDistance'}}})
+//= error 4890500 Location4890500
+//: Command let Expression tried to access a field, but this is not allowed becauseCommand let Expressions run before the query examines any documents.
