@@ -50,25 +50,26 @@ static int64_t fill(struct table *t, struct table_index *i, bool report) {
   return conflicts;
 }
 
-// Fills a ready index as a new build would, in key order and with the compute threads, which is several times faster
+// Fills an index as a new build would, in key order and with the compute threads, which is several times faster
 // than fill(). Returns false if the index rejects a document.
 static bool fill_sorted(struct table *t, struct table_index *i) {
   int64_t done = 0;
-  i->ready = false;
+  const bool ready = i->ready;
+  i->ready = false; // table_build() buffers no rows of a ready index
   for (i->built = (struct build_progress){0}; !i->built.done && !i->built.failed;) {
     int64_t n = i->built.rows_to_write ? 0 : SLICE_DOCUMENTS;
     table_build(t, i->id, i->built.up_to, n);
     progress_count(done += n, t->count);
     breath_pause_if_due();
   }
-  i->ready = true;
+  i->ready = ready;
   bool complete = !i->built.failed;
   i->built = (struct build_progress){0};
   return complete;
 }
 
 static void rebuild(struct table *t, struct table_index *i) {
-  if (i->ready && !i->unique) {
+  if (!i->unique) {
     table_reset_index(t, i, false);
     i->rebuild_conflicts = 0;
     if (fill_sorted(t, i)) return;

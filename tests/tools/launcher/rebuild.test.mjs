@@ -95,6 +95,25 @@ test('the launcher shows a rebuild, and an interruption loses only the current f
   await checkIndexes(c.port);
 });
 
+test('a member that is stopped again and again finishes its rebuild', async t => {
+  const server = new Server('mongod');
+  t.after(() => server.stop('SIGKILL'));
+  await server.start();
+  await fill(server.port, 500);
+  await server.stop();
+  outdate(server.data);
+  for (const [name, signal] of [['a', 'SIGTERM'], ['b', 'SIGKILL'], ['c', 'SIGTERM']]) {
+    fs.rmSync(server.log);
+    const reached = new RegExp(`Rebuilding.*"news\\.[${name}-c]"|Ready to serve`);
+    await server.launch(() => fs.existsSync(server.log) && reached.test(fs.readFileSync(server.log, 'utf8')));
+    const { code } = await server.stop(signal);
+    if (signal !== 'SIGKILL') assert.equal(code, 0);
+    t.diagnostic(fs.readFileSync(server.log, 'utf8').match(/(?<=Rebuilding.*)news\.\w|Exiting immediately|Ready to serve/g).join());
+  }
+  await server.start();
+  await checkIndexes(server.port);
+});
+
 test('revive shows a rebuild', async t => {
   const c = await outdatedCluster(t, 20);
   await c.up('--detach').done;
