@@ -9,7 +9,7 @@
 # shellcheck source=deploy/image/common.sh
 . /usr/lib/shardlet/image/common.sh
 prefix=${SHARDLET_RUN_PREFIX:-/dev/shm/shardlet-daemon-}
-CHECK_SECONDS=30 STALL_SECONDS=60
+REPLY_SECONDS=20 STALL_SECONDS=60
 shopt -s extglob nullglob
 
 is_running() { grep -qsE '^State:\s+[^ZX[:space:]]' "/proc/$1/status"; }
@@ -34,6 +34,15 @@ expects_daemon() {
   return 1
 }
 
+# Prints the launcher's status, unless that takes too long. BusyBox's `timeout` would leave a zombie behind in each check.
+launcher_status() {
+  local text
+  IFS= read -r -d '' -t "$REPLY_SECONDS" text < <(exec shardlet status --data "/proc/$1/cwd" "${@:2}" 2>&1)
+  (($? <= 128)) || { kill -KILL $! && text="The launcher does not respond."; }
+  wait $! 2>/dev/null
+  echo "$text"
+}
+
 check_daemons() {
   local launcher files file pid
   ! is_initializing || fail "The initialization scripts are running."
@@ -41,8 +50,8 @@ check_daemons() {
   launcher=$(launcher_pid)
   if [[ -n $launcher ]]; then
     # A set without a primary fails `status`, but a requested fault must not make the container unhealthy.
-    [[ $(shardlet status --json --data "/proc/$launcher/cwd") != *'"intact" : true'* ]] || exit 0
-    shardlet status --data "/proc/$launcher/cwd"
+    [[ $(launcher_status "$launcher" --json) != *'"intact" : true'* ]] || exit 0
+    launcher_status "$launcher"
     exit 1
   fi
   files=("$prefix"*)
@@ -72,16 +81,15 @@ read_progress() {
   done
 }
 
-if [[ ${1:-} == --once ]]; then
-  if [[ ${2:-} == --listensOn ]]; then check_port "$3"; else check_daemons "${2:-}"; fi
-  exit
-fi
+check() {
+  if [[ ${1:-} == --listensOn ]]; then check_port "$2"; else check_daemons "${1:-}"; fi
+}
 
 # After the last progress, a cluster still needs time for its elections and its routers.
 reported=0 stalled=
-while read_progress; ! result=$(timeout "$CHECK_SECONDS" "$BASH" "$0" --once "$@" 2>&1); do
+while read_progress; ! result=$(check "$@" 2>&1); do
   read_progress
   [[ -z $stalled ]] || fail "A member has made no progress for $STALL_SECONDS seconds. It was $stalled."
-  ((EPOCHSECONDS - reported <= STALL_SECONDS)) || { echo "${result:-The check has timed out.}" >&2 && exit 1; }
+  ((EPOCHSECONDS - reported <= STALL_SECONDS)) || { echo "$result" >&2 && exit 1; }
   sleep 1
 done
