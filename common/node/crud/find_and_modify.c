@@ -50,7 +50,8 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
   return m->remove || update_modification_parse(r, a, body, "update", &m->update, err);
 }
 
-// Builds {lastErrorObject, value}, which is both the reply and the record for retries.
+// Builds {lastErrorObject, value}, which is both the reply and the record for retries. If the projection fails, `out`
+// lacks the field `value`.
 static bool make_answer(const struct modify *m, struct arena *a, const bson_t *before, const bson_t *after,
                         bool inserted, bson_t *out, struct error *err) {
   bool any = before || inserted;
@@ -77,10 +78,14 @@ static bool make_answer(const struct modify *m, struct arena *a, const bson_t *b
   return true;
 }
 
+// As on MongoDB, a failed projection does not undo the write. The first attempt reports the error, and a retry returns
+// the whole document.
 static const bson_t *record_update(struct arena *a, void *ctx, const bson_t *before, const bson_t *after,
                                    bool inserted) {
+  const struct modify *m = ctx;
   bson_t *out = arena_bson(a);
-  make_answer(ctx, a, before, after, inserted, out, NULL);
+  if (!make_answer(m, a, before, after, inserted, out, NULL))
+    BSON_APPEND_DOCUMENT(out, "value", m->return_new ? after : before);
   return out;
 }
 

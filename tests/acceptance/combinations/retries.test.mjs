@@ -202,3 +202,29 @@ test('a retry fails if its records were too many or too large to follow a rename
     assert.deepEqual(await c.find().toArray(), [{ _id: 100 }]);
   }
 });
+
+// The expected values are the replies of MongoDB 8.0.23, through a router and on a member.
+test('a retry of a findAndModify whose projection has failed returns the whole document', async () => {
+  await admin.command({ enableSharding: 'projected', primaryShard: 'sh1' });
+  const c = router.db('projected').collection('c'), update = { $inc: { n: 1 }, $set: { zero: 0 } };
+  const doc = (_id, n) => ({ _id, n, zero: 0 }), updated = { n: 1, updatedExisting: true };
+  const rows = [
+    [{ query: { _id: 1 }, update }, updated, doc(1, 0), [doc(1, 1)]],
+    [{ query: { _id: 1 }, update, new: true }, updated, doc(1, 1), [doc(1, 1)]],
+    [{ query: { _id: 2 }, update, upsert: true, new: true }, { n: 1, updatedExisting: false, upserted: 2 }, doc(2, 1), [doc(1, 0), doc(2, 1)]],
+    [{ query: { _id: 1 }, remove: true }, { n: 1 }, doc(1, 0), []],
+  ];
+  for (const client of [router, await member('sh1')]) {
+    for (const [statement, lastErrorObject, value, stored] of rows) {
+      await c.deleteMany({});
+      await c.insertOne(doc(1, 0));
+      const session = client.startSession();
+      const command = { findAndModify: 'c', ...statement, fields: { q: { $divide: [1, '$zero'] } }, txnNumber: Long.fromNumber(1000) };
+      const attempt = () => client.db('projected').command(command, { session });
+      await assert.rejects(attempt(), { code: 2, message: /divide by zero/ });
+      const retry = await attempt();
+      assert.deepEqual([retry.lastErrorObject, retry.value], [lastErrorObject, value]);
+      assert.deepEqual(await c.find().sort({ _id: 1 }).toArray(), stored);
+    }
+  }
+});
