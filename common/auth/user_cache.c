@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/probe.h"
 
@@ -62,7 +63,8 @@ static const bson_t *roles_variable(struct arena *a, const bson_t *user) {
   return all;
 }
 
-// Parses a user's document. The result is incomplete if the operation is interrupted.
+// Parses a user's document. The result is incomplete if the operation is interrupted or exceeds its memory limit, so the
+// caller checks both. A malformed privilege would end the list, which cannot grant too much.
 static struct user read_user(struct operation *op, struct arena *a, const char *id, const bson_t *doc) {
   struct user user = {.id = arena_strdup(a, id),
                       .doc = doc_copy(a, doc),
@@ -87,7 +89,7 @@ static bool ask(struct operation *op, struct user_cache *c, const char *id, stru
   bool same = doc && e && e->arena && doc_equal_bytes(doc, e->user.doc);
   struct arena *fresh __attribute__((cleanup(arena_cleanup))) = doc && !same ? arena_new() : NULL;
   struct user user = fresh ? read_user(op, fresh, id, doc) : (struct user){0};
-  if (!op_check(op, err)) return false;
+  if (!op_check(op, err) || !memory_check(err)) return false;
   e = map_gets(c->entries, id);
   if (!e && doc) (void)map_puts(c->entries, id, e = object_new(sizeof *e));
   if (!e || e->question > question) return true; // a later lookup may have finished first
@@ -113,7 +115,8 @@ static bool ask_again(struct operation *op, struct user_cache *c, struct entry *
   e->asking--;
   op->deadline_ms = deadline_ms;
   op->deadline_code = deadline_code;
-  if (!op_check(op, err)) return false; // an interruption, such as a disconnect, must not start the pause of REST_MS
+  // A failure of this command alone, such as a disconnect, must not start the pause of REST_MS.
+  if (!op_check(op, err) || !memory_check(err)) return false;
   if (!answered) e->rests_until_ms = loop_now_ms(op->loop) + REST_MS;
   return true;
 }

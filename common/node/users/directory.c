@@ -46,7 +46,8 @@ void directory_list(struct operation *op, struct node *n, const char *ns, const 
 }
 
 void directory_roles_of(const bson_t *doc, struct names *out) {
-  (void)names_parse(out, doc, "roles", "role", "", NULL); // a malformed entry grants no role
+  // Only a direct write can store a malformed entry. The list then ends there, which cannot grant too much.
+  (void)names_parse(out, doc, "roles", "role", "", NULL);
 }
 
 struct inheritance directory_inherit(struct operation *op, struct node *n, const struct names *roles) {
@@ -61,6 +62,7 @@ struct inheritance directory_inherit(struct operation *op, struct node *n, const
     builtin_role_grant(a, id, all.privileges);
     if (!doc) continue;
     directory_roles_of(doc, &all.roles);
+    // A malformed privilege ends the list, which cannot grant too much. The caller checks for an interruption.
     if (doc_doc(doc, "privileges", &list)) (void)privileges_parse(op, all.privileges, &list, NULL);
     if (doc_doc(doc, "authenticationRestrictions", &list) && !bson_empty(&list))
       bson_array_add_value(&restrictions, value_array(&list));

@@ -32,7 +32,8 @@ struct inheritance {
   bson_t *restrictions; // an array with each role's list of restrictions
 };
 // Returns the given roles with all roles, privileges and restrictions that they include. The result is in the arena of
-// `roles`.
+// `roles`. May yield. The result is incomplete if the operation has ended or has exceeded its memory limit, so call
+// op_check() and memory_check() before you use it.
 struct inheritance directory_inherit(struct operation *op, struct node *n, const struct names *roles);
 
 // --- changing ---

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/auth/builtin_roles.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
@@ -100,7 +101,7 @@ static bool describe_steadily(struct operation *op, struct node *n, struct arena
   for (bool steady = false; !steady; arena_reset(scratch)) {
     uint64_t applied = repl_last_applied(n->repl).index;
     const bson_t *doc = describe(op, n, scratch, id, shown);
-    if (!op_check(op, err)) return false;
+    if (!op_check(op, err) || !memory_check(err)) return false; // The description is then incomplete.
     steady = applied == repl_last_applied(n->repl).index || (doc && *out && doc_equal_bytes(doc, *out));
     *out = doc ? doc_copy(a, doc) : NULL;
   }
