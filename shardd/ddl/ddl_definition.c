@@ -36,9 +36,9 @@ static bool change_here(struct request *r, bson_t *reply, struct error *err) {
   struct request inner;
   bson_t command, *refusal = arena_bson(r->op->arena);
   if (!request_required_doc(r, "command", &command, err) ||
-      !fail_point_pause(r->op, FAIL_hangBeforeChangeOfDefinition, err))
+      !fail_point_pause(r->op, FAIL_hangBeforeChangeOfDefinition, err) ||
+      !request_detached(&inner, r->op, r->daemon, r->command, r->db, &command, err))
     return false;
-  request_detached(&inner, r->op, r->daemon, r->command, r->db, &command);
   if (doc_has(&command, "createIndexes") ? declare_indexes_run(&inner, reply, err)
       : doc_has(&command, "collMod")     ? coll_mod_run(&inner, reply, err)
                                          : drop_indexes_run(&inner, reply, err))
@@ -211,7 +211,7 @@ static bool lead_entered(struct request *r, struct error *err) {
   if (!ok || !ddl_check_answers(op, c.sh, &c.shards, err) || !ddl_remember(op, c.sh, doc, err)) return false;
   // The decision follows the record, so that a command which has timed out for lack of a majority is abandoned.
   if (ddl_decide(op, c.sh, err)) return ddl_carry_out(op, c.sh, c.ns, doc, ddl_resume_definition, err);
-  struct error ignored = {0};
+  struct error ignored = {0}; // If this member steps down, the next primary discards the record.
   (void)ddl_carry_out(op, c.sh, c.ns, doc, discard_step, &ignored);
   return false;
 }

@@ -160,8 +160,8 @@ static void run(struct operation *op, void *arg) {
   j->op = op;
   trace_begin_job(&j->trace, op, j->arena);
   COORDINATED_WORK(op, noun_of(j), j->scope.ns);
-  request_detached(&r, op, &j->sh->node, j->command, j->db, j->body);
-  bool ok = check_not_abandoned(j, &err) && shard_wait_recovered(op, j->sh, &err) &&
+  bool ok = request_detached(&r, op, &j->sh->node, j->command, j->db, j->body, &err) && check_not_abandoned(j, &err) &&
+            shard_wait_recovered(op, j->sh, &err) &&
             (done_before(&j->sh->node, op->arena, j->body, j->reply) ||
              (await_config_servers(op, j, &err) && j->fn(&r, j->reply, &err))) &&
             ddl_protect(op, j->sh, &err) && note_done(op, j->sh, j->body, j->reply, &err);

@@ -137,10 +137,11 @@ void dispatch(struct dispatcher *d, struct operation *op, struct connection *con
 // Runs a command in this process as if a client had sent it, for example for explain, bulkWrite and tests.
 bool dispatch_local(struct dispatcher *d, struct operation *op, const char *db, const bson_t *body, bson_t *reply,
                     struct error *err);
-// Builds a request without a connection or deadline, for an operation that outlives its client. The dispatcher must
-// already have admitted `body`. `body`, `db` and `command` must outlive the request.
-void request_detached(struct request *out, struct operation *op, void *daemon, const struct command *command,
-                      const char *db, const bson_t *body);
+// Builds a request without a connection or deadline, for an operation that outlives its client. Fails if a generic
+// argument of `body` is invalid, but makes none of the dispatcher's other checks. `body`, `db` and `command` must outlive
+// the request.
+bool request_detached(struct request *out, struct operation *op, void *daemon, const struct command *command,
+                      const char *db, const bson_t *body, struct error *err);
 
 void dispatcher_metrics(const struct dispatcher *d, bson_t *out); // Appends metrics.commands of serverStatus.
 void dispatcher_list(const struct dispatcher *d, bson_t *out);    // Appends the reply of listCommands.

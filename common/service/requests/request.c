@@ -216,14 +216,13 @@ bool request_parse(struct request *r, const struct message *m, const char *db, s
   return true;
 }
 
-void request_detached(struct request *out, struct operation *op, void *daemon, const struct command *command,
-                      const char *db, const bson_t *body) {
+bool request_detached(struct request *out, struct operation *op, void *daemon, const struct command *command,
+                      const char *db, const bson_t *body, struct error *err) {
   struct message *m = arena_zalloc(op->arena, sizeof *m);
-  struct error ignored;
   m->opcode = OP_MSG;
   (void)bson_init_static(&m->body, bson_get_data(body), body->len);
   *out = (struct request){.op = op, .daemon = daemon, .command = command};
-  (void)request_parse(out, m, db, &ignored);
+  return request_parse(out, m, db, err);
 }
 
 bool command_writes_output(const bson_t *command) {

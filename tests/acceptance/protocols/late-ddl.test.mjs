@@ -61,3 +61,10 @@ for (const [set, name] of [['sh2', '_shardsvrRenameCollectionParticipant'], ['cf
     assert.equal(await target.countDocuments(), 1);
   });
 }
+
+test('a shard rejects a change of a definition whose generic arguments are invalid', async () => {
+  for (const change of [{ createIndexes: 'c', indexes: [{ key: { a: 1 }, name: 'a' }] }, { dropIndexes: 'c', index: 'a' }, { collMod: 'c' }]) {
+    const request = { _shardsvrChangeDefinitionParticipant: 1, command: { ...change, autocommit: false } };
+    assert.equal(await outcome(on('sh2', request)), 'InvalidOptions');
+  }
+});
