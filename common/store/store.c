@@ -1,4 +1,5 @@
 // Opens and closes a member's data directory.
+#include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
@@ -81,8 +82,8 @@ static void close_files_to_others(const char *path) {
     for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
       if (strncmp(e->d_name, own[i], strlen(own[i])) != 0) continue;
       if (fstatat(dirfd(dir), e->d_name, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(about.st_mode) &&
-          about.st_mode & (S_IRWXG | S_IRWXO))
-        (void)fchmodat(dirfd(dir), e->d_name, about.st_mode & S_IRWXU, 0);
+          about.st_mode & (S_IRWXG | S_IRWXO) && fchmodat(dirfd(dir), e->d_name, about.st_mode & S_IRWXU, 0) != 0)
+        log_warn("STORAGE", "Failed to make a file private to its owner", "file:s error:s", e->d_name, strerror(errno));
     }
   }
   (void)closedir(dir);

@@ -106,9 +106,8 @@ static void note_activity(struct failed_operations *f, const struct request *r) 
   bool has_hook = call_path_of(r, false).has_hook;
   int64_t now_ms = clock_wall_ms();
   if (now_ms < f->active_ms[has_hook] + ACTIVITY_MS) return;
-  f->active_ms[has_hook] = now_ms;
   bson_t *entry = ARENA_BCON(r->op->arena, "active", BCON_BOOL(has_hook));
-  (void)error_journal_append(&f->journal, entry);
+  if (error_journal_append(&f->journal, entry)) f->active_ms[has_hook] = now_ms;
 }
 
 static bson_t *entry_for(const struct request *r, const char *type, const struct candidate *c) {
@@ -312,8 +311,9 @@ static bool select_first(struct failed_operations *f, const struct request *r, s
   bool is_accepted = map_gets(process_tracker->settings.spares, hexadecimal(r, c.spare)) != NULL;
   const char *name = hexadecimal(r, is_accepted ? c.spare : c.token);
   if (map_gets(f->tried, name) || map_count(f->listed) == MAX_ENTRIES) return false;
-  if (!map_puts(f->listed, name, f))
-    (void)error_journal_append(&f->journal, entry_for(r, is_accepted ? "accepted" : "seen", &c));
+  if (!map_gets(f->listed, name) &&
+      error_journal_append(&f->journal, entry_for(r, is_accepted ? "accepted" : "seen", &c)))
+    (void)map_puts(f->listed, name, f);
   if (is_accepted || !f->injects) return false;
   const char *port = strrchr(process_tracker->host.host_port, ':') + 1;
   const char *marker = arena_printf(r->op->arena, "%s-%" PRId64, port, f->failures + 1);

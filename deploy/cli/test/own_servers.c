@@ -232,7 +232,12 @@ int own_server_main(struct arena *a, int argc, char **argv) {
   if (code) return code;
   const char *mark = arena_printf(a, "%s/%ld" UNSAVED_SUFFIX, c.run, (long)getpid());
   const char *name = arena_printf(a, "the suite's own server on port %ld", options_int(c.options, "routerPort", 0));
-  (void)file_replace(mark, name, strlen(name), false);
+  // Without the mark, the report could omit this server's records silently.
+  if (!file_replace(mark, name, strlen(name), false)) {
+    (void)error_set(&err, ERR_OperationFailed, "Cannot write %s: %s", mark, strerror(errno));
+    test_cluster_stop(&c);
+    return print_error(&err);
+  }
   // mongodb-memory-server waits for these lines of MongoDB's log.
   (void)printf("Waiting for connections\n%s",
                *c.stand_in ? "Transition to primary complete; database writes are now permitted\n" : "");
