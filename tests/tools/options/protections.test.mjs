@@ -126,6 +126,32 @@ test("a suite's own mongod enforces TLS", slowOnly(), async () => {
   assert.match(await tryOwnServer(['--shards', 1], mongod, async () => (await send(port, insert)).errmsg), /TLS only/);
 });
 
+// mongodb-memory-server creates its users in this way.
+test('a suite restarts its own mongod with access control', slowOnly(), async () => {
+  const data = fs.mkdtempSync(`${work}/own`);
+  write('restart.mjs', `import { spawn } from 'node:child_process';
+    import { once } from 'node:events';
+    import { MongoClient } from 'mongodb';
+    for (const options of [['--noauth'], ['--auth', '--keyFile', 'own.key']]) {
+      const words = ['--port', ${port}, '--dbpath', ${JSON.stringify(data)}, '--replSet', 'rs0', '--storageEngine', 'ephemeralForTest', ...options];
+      const server = spawn(process.env.MONGOMS_SYSTEM_BINARY, words, { stdio: ['ignore', 'pipe', 'inherit'] });
+      await once(server.stdout, 'data');
+      await using anonymous = new MongoClient('mongodb://127.0.0.1:${port}/?directConnection=true');
+      await using owner = new MongoClient('mongodb://a:b@127.0.0.1:${port}/?directConnection=true');
+      await (options.length === 1 ? anonymous : owner).db('admin').command({ replSetInitiate: {} });
+      if (options.length === 1) await anonymous.db('admin').command({ createUser: 'a', pwd: 'b', roles: ['root'] });
+      for (const client of [anonymous, owner]) {
+        console.log(await client.db('shop').collection('c').insertOne({}).then(() => 'written', error => error.codeName));
+        await client.close();
+      }
+      server.kill('SIGINT');
+      await once(server, 'exit');
+    }`);
+  const { code, stdout, stderr } = await shardlet(['test', '--shards', 1, '--failOn', 'all', '--', process.execPath, 'restart.mjs']);
+  assert.match(stdout, /^written\nwritten\nUnauthorized\nwritten\n/, stderr);
+  assert.equal(code, 0, stdout);
+});
+
 test("a suite's own mongod rejects what it cannot enforce", async () => {
   assert.match(await tryOwnServer(['--shards', 1], ['--enableEncryption']), /enableEncryption/);
   assert.match(await tryOwnServer(['--shards', 1, '--auth'], [], undefined, user('MONGO')), /add --noauth/);
