@@ -62,7 +62,6 @@ struct balancer *balancer_new(struct loop *l) {
   t->loop = loop_new();
   loop_secure(t->loop, loop_security(l));
   t->daemon_loop = l;
-  t->daemon = b;
   t->apply_report = apply_report;
   t->take_answer = take_answer;
   t->report.to = b;

@@ -30,7 +30,6 @@ struct balancer_thread {
   // Set before the thread starts, never changed.
   uv_thread_t id;
   struct loop *loop, *daemon_loop;
-  struct balancer *daemon; // the owning balancer, which this thread never dereferences
   // The callbacks that the thread posts to the daemon's loop.
   void (*apply_report)(void *report); // frees the report
   void (*take_answer)(void *question);

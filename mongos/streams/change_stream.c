@@ -146,7 +146,6 @@ static void make_open_command(struct change_stream *s, const struct feed *f, boo
     BSON_APPEND_UTF8(spec, "$_shard", f->name);
   } else {
     stream_spec_for_shard(&s->spec, a, f->name, &f->reached, spec);
-    BSON_APPEND_BOOL(spec, "allowToRunOnConfigDB", true); // release 0.11.0 omits STREAM_ABSENT without it
     if (f->removed != NULL) doc_append_ts(spec, "$_memberAt", f->member_at);
   }
   bson_append_document_end(stage, spec);

@@ -65,7 +65,6 @@ static bool begin_plan(struct operation *op, struct lead *co, struct layout *lay
   co->progress.total_documents = reshard_sum_replies(co, "documents");
   co->progress.total_bytes = reshard_sum_replies(co, "bytes");
   layout->plan = arena_bson(a);
-  BSON_APPEND_BOOL(layout->plan, "verifies", true); // only release 0.11.0 reads it
   doc_append_uuid(layout->plan, "uuid", co->id);
   BSON_APPEND_DOCUMENT(layout->plan, "key", layout->key.pattern);
   BSON_APPEND_DOCUMENT(layout->plan, "options", model.options);

@@ -97,7 +97,6 @@ static bool begin(struct request *r, struct reshard_participant *p, bson_t *repl
     return error_set(err, ERR_InvalidUUID, "This shard has another collection with the name %s", p->ns);
   store_each_collection(p->sh->node.store, add_bytes, &load);
   BSON_APPEND_INT64(reply, "load", load);
-  BSON_APPEND_INT32(reply, "verifies", 1); // only release 0.11.0 reads it
   if (!doc_bool(p->request, "copies", false) || !has_chunks(p)) return true;
   struct collection *c = collection_of(p);
   struct collection_stats stats;

@@ -129,6 +129,20 @@ static void sweep_if_due(struct remotes *r) {
 
 // --- a call ---
 
+// Fails if the reply to a hello comes from a member that is too old.
+static bool check_release(struct operation *op, struct remotes *r, struct channel *c, const bson_t *reply,
+                          int64_t until_ms, struct error *err) {
+  if (!r->outgoing) return true; // Only daemons gossip, and the tools may ask any server.
+  const bson_t *build_info = NULL;
+  if (old_peers_needs_build_info(reply)) {
+    struct remote_command cmd = {.db = "admin", .body = doc_of_int32(op->arena, "buildInfo", 1)};
+    bool sent;
+    if (!exchange(op, r, c, &cmd, until_ms, &sent, &build_info, err) || !reply_check(build_info, op->arena, err))
+      return false;
+  }
+  return old_peers_check_member(reply, build_info, err);
+}
+
 // Sends the hello with this process's cluster id, and records the other side's id.
 static bool exchange_ids(struct operation *op, struct remotes *r, struct channel *c, bson_t *hello, int64_t until_ms,
                          struct error *err) {
@@ -139,7 +153,7 @@ static bool exchange_ids(struct operation *op, struct remotes *r, struct channel
   if (!exchange(op, r, c, &cmd, until_ms, &sent, &reply, err) || !reply_check(reply, op->arena, err)) return false;
   c->cluster = cluster_id_read(reply);
   c->sends_notices = doc_has(reply, NOTICES_FIELD);
-  return !r->outgoing || old_peers_check_member(reply, err); // only daemons gossip, and the tools may ask any server
+  return check_release(op, r, c, reply, until_ms, err);
 }
 
 // Fails if the command must not reach the daemon on this connection. The monitor's check is not sufficient, because

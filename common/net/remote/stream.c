@@ -4,8 +4,9 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/old_peers.h"
 #include "common/net/remote/remote_internal.h"
-#include "common/net/remote/stream_reply.h"
+#include "common/net/remote/stream_peer.h"
 #include "proto/reply.h"
 
 enum { BACKLOG_BYTES = 64 * 1024 * 1024 };
@@ -15,14 +16,14 @@ struct stream {
   struct stream *next, *prev;
   struct arena *arena;
   const char *host, *db;
-  const bson_t *hello, *reply;
+  const bson_t *hello;
   void (*on_open)(void *ctx);
   void (*on_close)(void *ctx);
   void *ctx;
   struct operation *op;    // the operation that opens the stream; NULL afterwards
   struct channel *channel; // set only while the stream is open
   struct buf unsent;       // what is to be sent when it opens
-  bool ending;
+  bool ending, peer_is_outdated;
 };
 
 static void end_stream(void *arg) {
@@ -53,21 +54,29 @@ static void on_failed(void *ctx, struct channel *c) {
   schedule_end(ctx);
 }
 
+// Finds out whether the peer is too old. A stream has no hello and can carry no further command, so if the reply does
+// not name a recent release, the handshake of an ordinary call decides.
+static bool learn_release(struct operation *op, struct stream *s, const bson_t *reply, struct error *err) {
+  if (!s->remotes->outgoing || old_peers_is_recent(reply)) return true;
+  struct remote_command cmd = {.db = "admin", .body = doc_of_int32(op->arena, "_isSelf", 1), .timeout_ms = CONNECT_MS};
+  if (remote_call(op, s->remotes, s->host, &cmd, &reply, err)) return true;
+  s->peer_is_outdated = err->code == ERR_UnsupportedFormat;
+  return s->peer_is_outdated;
+}
+
 static bool connect_stream(struct operation *op, struct stream *s, struct error *err) {
   int64_t until_ms = loop_now_ms(op->loop) + CONNECT_MS;
   bool sent;
   const bson_t *reply;
   struct remote_command cmd = {.db = s->db, .body = s->hello};
   s->channel = channel_open(op, s->host, s->remotes->scratch, NULL, until_ms, err);
-  bool ok = s->channel && log_in(op, s->remotes, s->channel, s->host, until_ms, err) &&
-            exchange(op, s->remotes, s->channel, &cmd, until_ms, &sent, &reply, err) &&
-            reply_check(reply, op->arena, err);
-  if (ok) s->reply = doc_copy(s->arena, reply);
-  return ok;
+  return s->channel && log_in(op, s->remotes, s->channel, s->host, until_ms, err) &&
+         exchange(op, s->remotes, s->channel, &cmd, until_ms, &sent, &reply, err) &&
+         reply_check(reply, op->arena, err) && learn_release(op, s, reply, err);
 }
 
-const bson_t *stream_reply(const struct stream *s) {
-  return s->reply;
+bool stream_peer_is_outdated(const struct stream *s) {
+  return s->peer_is_outdated;
 }
 
 static void open_stream(struct operation *op, void *arg) {

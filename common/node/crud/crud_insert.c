@@ -58,16 +58,9 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
 }
 
-// Returns whether MongoDB begins an oplog entry at the document `i`. Its router sends an ordered insert in runs of
-// consecutive statements, which a router of 0.11.0 combines in an internal transaction.
-static bool begins_oplog_batch(const struct batch *b, size_t i) {
-  return i % OPLOG_INSERT_BATCH == 0 ||
-         (b->for_client && session_statement_id(&b->ids, i) != (int64_t)session_statement_id(&b->ids, i - 1) + 1);
-}
-
 static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct insert_statement *s, struct error *err) {
   const bson_t *answer;
-  if (begins_oplog_batch(b, i)) {
+  if (i % OPLOG_INSERT_BATCH == 0) { // MongoDB begins an oplog entry here.
     write_end_batch(b->w);
     b->oplog_batch = OPLOG_INSERT_BATCH;
   }

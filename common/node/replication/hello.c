@@ -80,6 +80,7 @@ bool hello_run(struct request *r, bson_t *reply, struct error *err) {
   if (caller.state != CLUSTER_UNREPORTED) {
     cluster_id_append(reply);
     BSON_APPEND_BOOL(reply, NOTICES_FIELD, true);
+    old_peers_append_release(reply);
   }
   append_old_name(r, reply);
   if (!strcmp(n->program, "configsvr")) BSON_APPEND_INT32(reply, "configsvr", CONFIG_SERVER_MODE);

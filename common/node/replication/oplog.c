@@ -234,7 +234,7 @@ static void add_drop_database(struct conversion *x, const char *db) {
 }
 
 // Returns whether a commit record ends the internal transaction of an ordered write, whose statements MongoDB runs without
-// a transaction. Only a change of the shard key has `told`.
+// a transaction. Only the stored logs of releases before 0.12 have such records. A change of the shard key has `told`.
 static bool commits_ordered_write(const struct change *record) {
   bson_t answer;
   return change_doc_view(record->session.reply, &answer) && doc_bool(&answer, "own", false) &&

@@ -8,7 +8,8 @@
 // The txnOpIndex of an event is the number of its change in the entry. Entries of different shards may have the same
 // time, and a router's stream must not mix the events of a transaction with others. For a router, the higher bits of a
 // transaction's txnOpIndex therefore hold a hash of the coordinator's name, followed by a hash of the participant's name.
-// In a transaction that a router of 0.11.0 has run for an ordered batch, the statement's position replaces the second hash.
+// In a router's internal transaction, the statement's position replaces the second hash. Stored logs can have whole
+// ordered batches in such transactions, and their events must keep the order of the batch and their resume tokens.
 // The parts of an entry group count as one entry, which has the time of the first part.
 #ifndef SHARDLET_NODE_LOG_EVENTS_H
 #define SHARDLET_NODE_LOG_EVENTS_H

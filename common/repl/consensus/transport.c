@@ -16,7 +16,7 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/structure.h"
-#include "common/net/remote/stream_reply.h"
+#include "common/net/remote/stream_peer.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/arbiter.h"
@@ -188,7 +188,7 @@ static void diagnose_if_due(struct peer *p) {
 
 static void on_open(void *ctx) {
   struct peer *p = ctx;
-  p->is_outdated = !doc_bool(stream_reply(p->out), SHARES_POINT_FIELD, false);
+  p->is_outdated = stream_peer_is_outdated(p->out);
   if (p->is_outdated) {
     stream_close(p->out); // on_close() finds out the reason
     return;

@@ -7,9 +7,6 @@
 #include "common/repl/consensus/roll_call.h"
 #include "common/repl/repl.h"
 
-// A field of the reply to _raftStream. A member that lacks it is too old (common/net/remote/old_peers.h).
-#define SHARES_POINT_FIELD "sharesPoint"
-
 struct transport;
 
 typedef void transport_receiver(struct repl *r, const struct consensus_message *m);

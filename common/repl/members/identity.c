@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/repl/consensus/transport.h"
+#include "common/net/remote/old_peers.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
@@ -14,10 +14,8 @@ void repl_identity(const struct repl *r, bson_t *reply) {
   BSON_APPEND_INT64(reply, "instance", (int64_t)r->instance);
   BSON_APPEND_UTF8(reply, "set", r->set_name);
   BSON_APPEND_UTF8(reply, "role", r->program);
-  BSON_APPEND_BOOL(reply, SHARES_POINT_FIELD, true);
-  // Only release 0.11.0 reads these fields.
-  BCON_APPEND(reply, "logFormat", BCON_INT32(2), "readsStarts", BCON_BOOL(true), "answersRollCalls", BCON_BOOL(true),
-              "supportsDelay", BCON_BOOL(true));
+  old_peers_append_release(reply);
+  BSON_APPEND_BOOL(reply, "sharesPoint", true); // Release 0.12.0 refuses a member that lacks this field.
   BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->members.initiating);
   if (!r->consensus) return;
   bson_oid_t set;

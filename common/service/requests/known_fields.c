@@ -11,12 +11,12 @@
 #include "common/query/type_names.h"
 #include "common/service/requests/collection_uuid.h"
 
-// Any command may carry these. Only a router of 0.11.0 sends $_strict, which has no effect.
+// Any command may carry these.
 static const char generic[] =
     "$db lsid $clusterTime txnNumber $readPreference readConcern writeConcern maxTimeMS comment shardVersion "
     "databaseVersion apiVersion apiStrict apiDeprecationErrors autocommit startTransaction clientOperationKey "
     "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
-    "$replData $oplogQueryData $_strict $_moves $_onlyIfPresent $_replacesOrphans help stmtId";
+    "$replData $oplogQueryData $_moves $_onlyIfPresent $_replacesOrphans help stmtId";
 
 // Returns the word for the field `name` in a list of fields, or NULL if there is none. Sets *len to the length of the
 // whole word, including its types.

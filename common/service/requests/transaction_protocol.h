@@ -37,7 +37,7 @@
 //
 // Internal transactions
 // A router changes a shard key in an internal transaction, although the client has sent the update outside a transaction.
-// A router of 0.11.0 also runs ordered writes in that way, without `told`. The statements carry this field:
+// The statements carry this field:
 //
 //   forClient: {lsid: UUID, txnNumber, told?, wtimeout?}
 //       The member stores the records for retries under this session. The session is missing if the write is not

@@ -12,7 +12,7 @@ import { Cluster } from '../../support/manual-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { administer } from '../../support/wire.mjs';
 
-const PREVIOUS_COMMIT = '6789df4f', NS = 'shop.orders';
+const PREVIOUS_COMMIT = '043d3333', NS = 'shop.orders';
 
 function buildPrevious() {
   const folder = path.join(bin, `previous-${PREVIOUS_COMMIT}`);
@@ -94,6 +94,11 @@ test('a rolling upgrade loses and repeats no write, and the mixed cluster moves 
     assert.deepEqual(await db.collection('archive').aggregate([group]).toArray(), [{ _id: null, n: 200, least: [-199, -198] }]);
   }
 
+  // This stream stays open while its router and its shards are replaced.
+  const live = orders.watch([], { startAtOperationTime: operationTime, maxAwaitTimeMS: 100 }), liveIds = [];
+  let liveError;
+  live.on('change', event => liveIds.push(event.documentKey._id)).on('error', error => { liveError = error; });
+
   await awaitWrites('on the previous release');
   await upgradeSet(sets[0]);
   await upgradeSet(sets[2]);
@@ -112,6 +117,10 @@ test('a rolling upgrade loses and repeats no write, and the mixed cluster moves 
   assert.equal(debit + credit, 0);
   for (const [n, w] of [[counter, increments], [credit, transfers]])
     assert.ok(n >= w.acknowledged.length && n <= w.attempts, `${n} of ${w.attempts} writes were applied, and ${w.acknowledged.length} acknowledged`);
+  await until(() => liveError || liveIds.length >= ids.length, 'the events of the open stream');
+  assert.ifError(liveError);
+  await live.close();
+  assert.deepEqual(liveIds.toSorted(), ids.toSorted());
   const stream = orders.watch([], { startAtOperationTime: operationTime }), events = [];
   while (events.length < ids.length) events.push((await stream.next()).documentKey._id);
   await stream.close();
