@@ -8,6 +8,7 @@
 //   time   10:11, 10:11:12.345, 10.11.12, 101112, 10 PM, after a blank, `T` or `:`
 //   zone   Z, +02:00, +0200, +02, GMT+0200, and the abbreviations below
 #include <ctype.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -276,7 +277,7 @@ bool date_read_zone(const char **at, int64_t *offset_ms) {
 static bool since_1970(struct reader *r, int64_t *ms) {
   char *end;
   *ms = strtoll(r->at, &end, 10);
-  bool fits = !__builtin_mul_overflow(*ms, (int64_t)MS_PER_SECOND, ms);
+  bool fits = !ckd_mul(ms, *ms, (int64_t)MS_PER_SECOND);
   return fits && end > r->at && !*end;
 }
 

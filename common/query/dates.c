@@ -2,6 +2,8 @@
 // years (the well-known method described by Howard Hinnant in "chrono-Compatible Low-Level Date Algorithms").
 #include "common/query/dates.h"
 
+#include <stdckdint.h>
+
 enum { DAYS_PER_ERA = 146097, DAYS_TO_1970 = 719468 }; // the latter counts from 0000-03-01
 
 int64_t date_floor_div(int64_t a, int64_t b) {
@@ -62,5 +64,5 @@ void date_iso_week(const struct date_parts *p, int64_t *iso_year, int *iso_week)
 
 int64_t date_shift(int64_t ms, int64_t by) {
   int64_t out;
-  return __builtin_add_overflow(ms, by, &out) ? (by < 0 ? INT64_MIN : INT64_MAX) : out;
+  return ckd_add(&out, ms, by) ? (by < 0 ? INT64_MIN : INT64_MAX) : out;
 }

@@ -11,6 +11,7 @@
 #include "mongos/routing/shard_call.h"
 #include "mongos/routing/snapshot.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 
 struct read_job {
@@ -61,7 +62,7 @@ static bool count_attempt(struct operation *op, struct router *rt, const struct 
   if (limit < 0) limit = limit == INT64_MIN ? INT64_MAX : -limit;
   // A shard cannot know how many of the skipped documents are its own.
   bson_t *body = forward_body(r, n > 1 ? windowed : NULL);
-  if (n > 1 && limit > 0 && !__builtin_add_overflow(limit, skip, &most)) bson_append_int64(body, "limit", -1, most);
+  if (n > 1 && limit > 0 && !ckd_add(&most, limit, skip)) bson_append_int64(body, "limit", -1, most);
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, body);
   shard_calls_run(r, op, calls, n, CALL_READ);
   if (!shard_calls_ok(rt, p, calls, n, err)) return false;

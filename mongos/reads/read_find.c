@@ -6,6 +6,7 @@
 // merges them.
 #include "mongos/reads/read_find.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "common/base/memory.h"
@@ -85,7 +86,7 @@ bson_t *find_for_shards(struct arena *a, const bson_t *body, const struct find_w
   forward_fields(to, body, with_key ? sorted : windowed);
   if (with_key) append_projection(to, w);
   int64_t most;
-  if (w->limit > 0 && !__builtin_add_overflow(w->limit, w->skip, &most)) bson_append_int64(to, "limit", -1, most);
+  if (w->limit > 0 && !ckd_add(&most, w->limit, w->skip)) bson_append_int64(to, "limit", -1, most);
   return to;
 }
 

@@ -1,5 +1,6 @@
 // $add, $subtract, $multiply, $divide, $mod, $abs, the bit operators.
 #include <math.h>
+#include <stdckdint.h>
 
 #include "common/query/expression/expression_families.h"
 #include "common/query/numbers/decimal.h"
@@ -57,8 +58,8 @@ static void step(struct running *r, const bson_value_t *v, bool product) {
   if (width == 3) {
     bson_decimal128_t a = decimal_of(t), b = decimal_of(v);
     r->total = value_decimal(product ? decimal_multiply(a, b) : decimal_add(a, b));
-  } else if (width < 2 && !(product ? __builtin_mul_overflow(value_i64(t), value_i64(v), &n)
-                                    : __builtin_add_overflow(value_i64(t), value_i64(v), &n))) {
+  } else if (width < 2 &&
+             !(product ? ckd_mul(&n, value_i64(t), value_i64(v)) : ckd_add(&n, value_i64(t), value_i64(v)))) {
     r->total = value_int64(n);
   } else {
     r->total = value_real(product ? r->product : value_double(t) + value_double(v));
@@ -71,7 +72,7 @@ static bson_value_t running_result(const struct running *r) {
 
 static bool add_to_date(const struct expr_call *c, const bson_value_t *date, const bson_value_t *v, bson_value_t *out) {
   int64_t by, result;
-  if (!as_milliseconds(v, &by) || __builtin_add_overflow(date->value.v_datetime, by, &result)) return date_overflow(c);
+  if (!as_milliseconds(v, &by) || ckd_add(&result, date->value.v_datetime, by)) return date_overflow(c);
   *out = value_date(result);
   return true;
 }
@@ -99,7 +100,7 @@ static inline bool combine_pair(const struct expr_call *c, bool product, bson_va
     return true;
   }
   int64_t x = plain_integer(a), y = plain_integer(b), n;
-  if (product ? __builtin_mul_overflow(x, y, &n) : __builtin_add_overflow(x, y, &n)) return false;
+  if (product ? ckd_mul(&n, x, y) : ckd_add(&n, x, y)) return false;
   if (a->value_type == BSON_TYPE_INT32 && b->value_type == BSON_TYPE_INT32 && n == (int32_t)n)
     *out = (bson_value_t){BSON_TYPE_INT32, .value.v_int32 = (int32_t)n};
   else
@@ -137,7 +138,7 @@ static bool subtract_numbers(const bson_value_t *a, const bson_value_t *b, bson_
   int64_t n = 0;
   if (width == 3) {
     *out = value_decimal(decimal_subtract(decimal_of(a), decimal_of(b)));
-  } else if (width == 2 || __builtin_sub_overflow(value_i64(a), value_i64(b), &n)) {
+  } else if (width == 2 || ckd_sub(&n, value_i64(a), value_i64(b))) {
     *out = value_real(value_double(a) - value_double(b));
   } else {
     *out = width == 1 ? value_int64(n) : value_number(n);
@@ -152,12 +153,12 @@ static bool call_subtract(const struct expr_call *c, bson_value_t *out) {
   if (value_is_number(a) && value_is_number(b)) return subtract_numbers(a, b, out);
   int64_t by, result;
   if (is_date(a) && is_date(b)) {
-    if (__builtin_sub_overflow(a->value.v_datetime, b->value.v_datetime, &result)) return date_overflow(c);
+    if (ckd_sub(&result, a->value.v_datetime, b->value.v_datetime)) return date_overflow(c);
     *out = value_int64(result);
     return true;
   }
   if (is_date(a) && value_is_number(b)) {
-    if (!as_milliseconds(b, &by) || __builtin_sub_overflow(a->value.v_datetime, by, &result)) return date_overflow(c);
+    if (!as_milliseconds(b, &by) || ckd_sub(&result, a->value.v_datetime, by)) return date_overflow(c);
     *out = value_date(result);
     return true;
   }

@@ -1,4 +1,5 @@
 // $dateAdd, $dateSubtract, $dateDiff, $dateTrunc.
+#include <stdckdint.h>
 #include <string.h>
 
 #include "common/query/dates.h"
@@ -128,7 +129,7 @@ static bool add_months(int64_t ms, int64_t months, int64_t *out) {
   struct date_parts p;
   int64_t total;
   date_split(ms, &p);
-  if (__builtin_add_overflow(p.year * 12 + p.month - 1, months, &total)) return false;
+  if (ckd_add(&total, p.year * 12 + p.month - 1, months)) return false;
   p.year = date_floor_div(total, 12);
   if (p.year > 200000000 || p.year < -200000000) return false;
   p.month = (int)(total - p.year * 12 + 1);
@@ -165,13 +166,11 @@ static bool date_add(const struct expr_call *c, int sign, bson_value_t *out) {
   // Adding days or longer units preserves the local time of day. Shorter units are fixed durations.
   bool by_calendar = unit <= UNIT_DAY;
   int64_t from = by_calendar ? date_to_local(&zone, ms) : ms;
-  bool ok = !__builtin_mul_overflow(amount, (int64_t)sign, &amount);
+  bool ok = !ckd_mul(&amount, amount, (int64_t)sign);
   if (UNITS[unit].months) {
-    ok = ok && !__builtin_mul_overflow(amount, (int64_t)UNITS[unit].months, &amount) &&
-         add_months(from, amount, &result);
+    ok = ok && !ckd_mul(&amount, amount, (int64_t)UNITS[unit].months) && add_months(from, amount, &result);
   } else {
-    ok = ok && !__builtin_mul_overflow(amount, UNITS[unit].ms, &amount) &&
-         !__builtin_add_overflow(from, amount, &result);
+    ok = ok && !ckd_mul(&amount, amount, UNITS[unit].ms) && !ckd_add(&result, from, amount);
   }
   if (ok && by_calendar) result = date_from_local_near(&zone, result, date_zone_offset_at(&zone, ms));
   if (!ok) return error_set(c->v->err, 5166406, "%s overflowed", c->e->op->name);
@@ -218,7 +217,7 @@ static bool call_date_diff(const struct expr_call *c, bson_value_t *out) {
   }
   int64_t last = unit_number(date_to_local(&zone, to), unit, first_weekday), difference;
   int64_t first = unit_number(date_to_local(&zone, from), unit, first_weekday);
-  if (__builtin_sub_overflow(last, first, &difference)) return error_set(c->v->err, 5166308, "$dateDiff overflowed");
+  if (ckd_sub(&difference, last, first)) return error_set(c->v->err, 5166308, "$dateDiff overflowed");
   // Hours and shorter units measure elapsed time, so undo any change of the zone's offset between the two dates.
   if (unit > UNIT_DAY) {
     difference += (date_zone_offset_at(&zone, from) - date_zone_offset_at(&zone, to)) / UNITS[unit].ms;
@@ -253,7 +252,7 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
   if (unit <= UNIT_DAY && size > largest_calendar_bin)
     return error_set(c->v->err, 5439006, "dateTrunc unsupported binSize value");
   int64_t unit_size = UNITS[unit].months ? UNITS[unit].months : UNITS[unit].ms;
-  bool ok = !__builtin_mul_overflow(size, unit_size, &bin);
+  bool ok = !ckd_mul(&bin, size, unit_size);
   // Days and longer units form bins in local time. Shorter units measure the elapsed time since the reference date.
   bool by_calendar = unit <= UNIT_DAY;
   int64_t time = by_calendar ? date_to_local(&zone, ms) : ms;

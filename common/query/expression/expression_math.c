@@ -1,5 +1,6 @@
 // $ceil, $floor, $round, $trunc, $sqrt, $pow, $exp, $ln, $log, $log10, $rand.
 #include <math.h>
+#include <stdckdint.h>
 
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
@@ -209,7 +210,7 @@ static bool integer_power(int64_t base, int64_t exponent, int64_t *out) {
     return true;
   }
   for (; exponent > 0; exponent--) { // |base| >= 2: at most 63 rounds
-    if (__builtin_mul_overflow(*out, base, out)) return false;
+    if (ckd_mul(out, *out, base)) return false;
   }
   return true;
 }

@@ -3,6 +3,7 @@
 // The other fields of the key pattern work as in any index, except that every combination of the fields' values is a
 // key.
 #include <math.h>
+#include <stdckdint.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
@@ -30,7 +31,7 @@ static bool combine(struct arena *a, const struct values *fields, size_t n_field
                     struct error *err) {
   size_t n = 1;
   for (size_t i = 0; i < n_fields; i++) {
-    if (__builtin_mul_overflow(n, fields[i].n, &n) || n > MAX_KEYS)
+    if (ckd_mul(&n, n, fields[i].n) || n > MAX_KEYS)
       return error_set(err, ERR_CannotBuildIndexKeys, "a document has too many keys in an index: more than %d",
                        MAX_KEYS);
   }

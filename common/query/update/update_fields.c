@@ -1,4 +1,5 @@
 // Operators on one field: $set, $unset, $inc, $mul, $min, $max, $rename, $setOnInsert, $currentDate, $bit.
+#include <stdckdint.h>
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -73,7 +74,7 @@ static bool combine(const struct update_leaf *l, struct update_run *r, const bso
     return true;
   }
   int64_t x = value_i64(a), y = value_i64(b);
-  if (multiply ? __builtin_mul_overflow(x, y, &n) : __builtin_add_overflow(x, y, &n)) return overflow(l, r, a);
+  if (multiply ? ckd_mul(&n, x, y) : ckd_add(&n, x, y)) return overflow(l, r, a);
   *out = width == 1 ? value_int64(n) : value_number(n);
   return true;
 }

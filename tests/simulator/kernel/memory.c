@@ -4,6 +4,7 @@
 // the real heap, which matters because the daemons count them. A freed block is overwritten, so that a use after free
 // is likely to fail.
 #include <malloc.h>
+#include <stdckdint.h>
 #include <sys/mman.h>
 
 #include "tests/simulator/kernel/kernel.h"
@@ -114,7 +115,7 @@ void *libc_malloc(size_t size) {
 }
 
 void *libc_calloc(size_t count, size_t size) {
-  return __builtin_mul_overflow(count, size, &size) ? NULL : allocate(size, 0, true);
+  return ckd_mul(&size, count, size) ? NULL : allocate(size, 0, true);
 }
 
 void *libc_aligned_alloc(size_t alignment, size_t size) {

@@ -1,4 +1,6 @@
 // Moves $sort, $skip, $limit and $sample forward, so that an index can serve them and later stages get fewer documents.
+#include <stdckdint.h>
+
 #include "common/base/invariant.h"
 #include "common/bson/compare.h"
 #include "common/query/pipeline/rewrite/internal.h"
@@ -13,7 +15,7 @@ static bool is_paging(const struct rewrite *r, size_t at) {
 // Returns the number of documents that the $skip and $limit stages from `at` on read, or 0 if there is no limit.
 static int64_t limit_from(const struct rewrite *r, size_t at) {
   for (int64_t sum = 0; is_paging(r, at) && value_is_number(&r->stages[at].spec); at++) {
-    if (__builtin_add_overflow(sum, value_i64(&r->stages[at].spec), &sum)) break;
+    if (ckd_add(&sum, sum, value_i64(&r->stages[at].spec))) break;
     if (rewrite_is(r, at, "$limit")) return sum;
   }
   return 0;

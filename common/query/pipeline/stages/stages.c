@@ -1,4 +1,5 @@
 // The simple stages: $match, $sort, $limit, $skip, and the stages that transform each document.
+#include <stdckdint.h>
 #include <string.h>
 
 #include "common/bson/edit.h"
@@ -190,7 +191,7 @@ int64_t stages_read_at_most(struct stage *const *stages, size_t n) {
   int64_t skipped = 0, least = 0, end;
   for (size_t i = 0; i < n && stages[i]->type->placement == PLACE_LIMIT; i++) {
     const struct counter *c = stages[i]->state;
-    if (__builtin_add_overflow(skipped, c->n, &end)) break;
+    if (ckd_add(&end, skipped, c->n)) break;
     if (stages[i]->type->parse == parse_skip)
       skipped = end;
     else if (!least || end < least)

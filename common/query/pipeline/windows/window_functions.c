@@ -1,6 +1,7 @@
 // The window functions that are not accumulators: ranks, $shift, the functions that fill gaps, and those of pairs of
 // numbers.
 #include <math.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -408,7 +409,7 @@ static bson_value_t minus(const bson_value_t *a, const bson_value_t *b) {
   int64_t x, y, difference;
   if (is_decimal(a) || is_decimal(b)) return value_decimal(decimal_subtract(decimal_of(a), decimal_of(b)));
   if (a->value_type != BSON_TYPE_DOUBLE && b->value_type != BSON_TYPE_DOUBLE && value_is_integral(a, &x) &&
-      value_is_integral(b, &y) && !__builtin_sub_overflow(x, y, &difference)) {
+      value_is_integral(b, &y) && !ckd_sub(&difference, x, y)) {
     return value_int64(difference);
   }
   return value_real(value_double(a) - value_double(b));
