@@ -171,7 +171,7 @@ for (const password of ['"a b"', "'-1e3'", '-a%41$\\`:@/é "']) {
 }
 
 test('no printed command publishes a port on every address', () => {
-  const files = fs.globSync(['README.md', 'Makefile', '.github/**/*.md', '{deploy,common,mongos}/**/*.{md,c,cjs,ts,js,sh,txt,yaml}'],
+  const files = fs.globSync(['*.md', 'Makefile', '.github/**/*.md', '{deploy,common,mongos}/**/*.{md,c,cjs,ts,js,sh,txt,yaml}'],
     { cwd: root, exclude: ['**/node_modules'] });
   const open = /(?:\s-p|--publish)[ =]["']?(?!127\.0\.0\.1:)(?:[\d%$][^\s:]*):[\d%$]|docker run.* -P\b|ports: \["?(?!127\.0\.0\.1:)\d/;
   assert.deepEqual(files.filter(file => open.test(fs.readFileSync(`${root}/${file}`, 'utf8'))), []);
