@@ -31,8 +31,8 @@ bool time_series_is_restore(const bson_t *insert);
 // update can change. Oplog entries store the hash as MEASUREMENT_HASH, so the function must never change.
 int64_t time_series_hash(const struct time_series *t, const bson_t *doc);
 
-// Validates the field `timeseries` of a command or stage, which messages call `where`. Sets *out to the option with its
-// defaults, allocated in `a`, or to NULL if the field is missing or null.
+// Validates the field `timeseries` of `holder`, which is a command or a stage. `where` is its name in error messages.
+// Sets *out to the option with its defaults, allocated in `a`, or to NULL if the field is missing or null.
 bool time_series_parse(struct arena *a, const char *where, const bson_t *holder, const bson_t **out, struct error *err);
 // Applies the field `timeseries` of a collMod command to *options, which are those of a time series collection.
 bool time_series_modify(struct arena *a, const bson_t *command, const bson_t **options, struct error *err);

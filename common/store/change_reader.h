@@ -28,7 +28,7 @@ struct change_doc {
   size_t len;
 };
 
-// The fields of CHANGE_SESSION.
+// The fields of CHANGE_SESSION. The comments give their stored names.
 struct change_session {
   const uint8_t *lsid;     // l: 16 bytes
   int64_t txn_number;      // t

@@ -24,7 +24,8 @@ static int64_t surplus_keys(const struct table *t) {
 
 static bool add_change(void *ctx, const struct change *c) {
   struct estimate *e = ctx;
-  // The entry can put documents into an index that it declares itself. A build's last entry can read documents again.
+  // An entry that creates an index or finishes its build can also index documents, so check whether that index may have
+  // a partial filter with a regular expression.
   if (!c->file && (c->kind == CHANGE_INDEX || c->kind == CHANGE_READY)) {
     bson_t spec;
     (void)change_doc_view(c->index_spec, &spec);

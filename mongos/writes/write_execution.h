@@ -25,9 +25,9 @@ struct execution {
   struct route_seen seen;         // the placement of the last round
   bool new_route;                 // that placement differs from the one of the round before
   struct write_targeter targeter; // the current round's targeter
-  struct coverage **covered; // by statement, if only some shards have executed it; NULL if there is no such statement
-  bool placement_renewed;    // an unroutable statement has caused a refresh, which happens only once
-  bool renew;                // that refresh is due after this round
+  struct coverage **covered;      // the finished ranges of each partly executed statement; NULL until there is one
+  bool placement_renewed;         // an unroutable statement has caused a refresh, which happens only once
+  bool renew;                     // that refresh is due after this round
   bool *elsewhere; // by statement: an upsert whose document belongs to another shard than its filter; may be NULL
   struct recorded {
     uint8_t n, n_modified;

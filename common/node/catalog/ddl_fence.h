@@ -16,7 +16,8 @@
 
 #include "common/node/node.h"
 
-// This field is generic, so it is ignored when the attempts of a step are compared.
+// This field carries the stamp. Any command may have it, so it is ignored when a retried DDL step is compared with the
+// running one.
 #define DDL_FENCE_FIELD "$replData"
 
 // The fields are big-endian, so memcmp() orders the requests of a shard across its primaries. The time comes first,

@@ -73,7 +73,7 @@ struct transactions {
   int64_t prepared, prepared_committed, prepared_aborted;
   int64_t retried_commands, retried_statements; // of retryable writes, which MongoDB counts here
   // These fields belong to catalog_conflicts.c.
-  struct name_list *waiting_changes; // the scopes of the changes that wait for transactions
+  struct name_list *waiting_changes; // the namespaces and databases on which DDL commands wait for transactions
   int64_t lock_request_ms;           // parameter maxTransactionLockRequestTimeoutMillis; negative = unlimited
   struct event names_released, change_admitted;
 };

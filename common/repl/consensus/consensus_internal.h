@@ -100,7 +100,8 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m);
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
 // Sends the entries that are withheld, if any. Call it before an entry is appended or the withholding ends.
 void filter_send_withheld(struct consensus *c);
-// Returns true if this candidate may request votes. It can begin a caretaker's attempt.
+// Returns true if this candidate may request votes. If an ineligible member has waited long enough for a leader, the
+// call begins a period in which it may stand anyway (see consensus_caretaker()).
 bool filter_may_stand(struct consensus *c);
 bool filter_delays_failover(const struct consensus *c);
 // Returns true if no majority has answered this leader for too long.

@@ -44,7 +44,8 @@ void report_subject(const struct request *r, bson_t *out) {
   BSON_APPEND_UTF8(out, "op", kind_of(r));
   BSON_APPEND_UTF8(out, "ns", ns);
   if (application) BSON_APPEND_UTF8(out, "appName", application);
-  doc_append_text(out, "planSummary", r->plans, sizeof r->plans); // a long one may be cut within a character
+  // r->plans may have been truncated inside a UTF-8 character, so only its valid part is appended.
+  doc_append_text(out, "planSummary", r->plans, sizeof r->plans);
 }
 
 static void append_sequence(const struct sequence *s, bool carried, bson_t *out) {
