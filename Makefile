@@ -173,7 +173,7 @@ $(BUILD)/obj/%.o: %.cc deploy/libraries/sources.txt | $(FETCHED)
 	$(Q)$(CC) $(CXXFLAGS_ALL) -MMD -MP -c $< -o $@
 
 define layer_rule
-$(call library,$(1)): $(call objects,$(1)) | $(FETCHED_ARCHIVES)
+$(call library,$(1)): $(call objects,$(1)) $(FETCHED_ARCHIVES)
 	$$(archive)
 endef
 $(foreach l,$(LAYERS),$(eval $(call layer_rule,$(l))))

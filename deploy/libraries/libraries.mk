@@ -38,7 +38,7 @@ $(patsubst %,$(LIBRARY_SOURCES)/%/packages.txt,abseil liblingua-stopwords-perl l
 # $(call compile_library,OPTIONS,SOURCE) is the recipe for an object. The object is renamed when it is complete, because the
 # cache outlives an interrupted build.
 define compile_library
-$(call announce,CC,$(2:$(LIBRARY_SOURCES)/%=%))
+$(call announce,CC,$(patsubst $(CACHE)/%,%,$(2:$(LIBRARY_SOURCES)/%=%)))
 $(Q)$(CC) $(1) $(LIBRARY_CFLAGS_ALL) -c $(2) -o $@.new && mv $@.new $@
 endef
 # $(call system_archive,FILE...) is the path of the first of these static libraries that the system has, or else empty.
@@ -169,15 +169,26 @@ $(S2_ARCHIVE): $(S2_FILES:%=$(CACHE)/s2/%.o)
 QUICKJS_FILES := quickjs dtoa libregexp libunicode
 QUICKJS_SOURCE := $(LIBRARY_SOURCES)/quickjs-ng
 QUICKJS_ARCHIVE := $(CACHE)/libquickjs.a
+QUICKJS_PATCH := deploy/libraries/quickjs-ng.patch
+# The corrected copy and its objects are named after the patch's checksum, so a cache never supplies an outdated object.
+# The patch must not change quickjs.h, because shardlet includes the original.
+QUICKJS_COPY := $(CACHE)/quickjs-$(firstword $(shell cksum <$(QUICKJS_PATCH)))
 FETCHED += $(QUICKJS_SOURCE)/packages.txt
 FETCHED_CFLAGS += -isystem $(LIBRARY_SOURCES)
 FETCHED_ARCHIVES += $(QUICKJS_ARCHIVE)
+# The copy gets its name when it is complete. If that name exists by then, a parallel build was faster.
+$(QUICKJS_COPY)/quickjs.c: | $(QUICKJS_SOURCE)/packages.txt
+	$(Q)work=$(@D).$$$$; trap 'rm -rf $$work' EXIT; mkdir -p $$work && cp $(QUICKJS_SOURCE)/*.[ch] $$work || exit; \
+		patch --silent --batch --forward --fuzz=0 -p1 -d $$work <$(QUICKJS_PATCH) || \
+			{ echo "$(QUICKJS_PATCH) does not apply to the pinned version of QuickJS-NG." >&2; exit 1; }; \
+		mv -T $$work $(@D) || test -e $@
 # -O1 halves the time of the build's largest file, and no benchmark runs scripts.
-$(CACHE)/quickjs/%.o: LIBRARY_CFLAGS := $(LIBRARY_CFLAGS:-O2=-O1)
-# Without NDEBUG, an object that QuickJS leaks when memory runs out would end the process during a later command.
-$(CACHE)/quickjs/%.o: | $(FETCHED)
-	$(call compile_library,-std=gnu17 -fwrapv -funsigned-char -D_GNU_SOURCE -DNDEBUG,$(QUICKJS_SOURCE)/$*.c)
-$(QUICKJS_ARCHIVE): $(QUICKJS_FILES:%=$(CACHE)/quickjs/%.o)
+$(QUICKJS_COPY)/%.o: LIBRARY_CFLAGS := $(LIBRARY_CFLAGS:-O2=-O1)
+# Without NDEBUG, an object that QuickJS leaks would end the process during a later command.
+$(QUICKJS_COPY)/%.o: | $(QUICKJS_COPY)/quickjs.c $(FETCHED)
+	$(call compile_library,-std=gnu17 -fwrapv -funsigned-char -D_GNU_SOURCE -DNDEBUG,$(@:.o=.c))
+# After a return to an earlier patch, the objects are older than the archive, so the archive also depends on the patch.
+$(QUICKJS_ARCHIVE): $(QUICKJS_FILES:%=$(QUICKJS_COPY)/%.o) $(QUICKJS_PATCH)
 	$(archive)
 
 # --- Snowball's stemmers and stop words ---

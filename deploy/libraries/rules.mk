@@ -5,7 +5,7 @@ JOBS ?= $(shell nproc)
 Q := $(if $(filter 1,$(V)),,@)
 # $(call announce,TOOL,FILE) begins a recipe: it prints a short line and makes the target's folder.
 announce = @mkdir -p $(@D); echo "  $(1)  $(2)"
-archive = $(Q)mkdir -p $(@D) && rm -f $@ && $(TOOL_PREFIX)ar rcsD $@ $^
+archive = $(Q)mkdir -p $(@D) && rm -f $@ && $(TOOL_PREFIX)ar rcsD $@ $(filter %.o,$^)
 ifeq ($(origin CC),default)
 CC := gcc
 endif

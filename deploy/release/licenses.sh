@@ -56,6 +56,7 @@ that version and run "make static" in shardlet's source tree. raft is under the 
 A version without a Debian revision means the package's upstream archive, without Debian's patches. The file
 deploy/libraries/sources.txt in shardlet's source tree has the checksums of these archives. The exception is gcc, which stands
 for the compiler's runtime libraries. Its source code is at gcc.gnu.org.
+shardlet applies its own corrections to QuickJS-NG, which are in deploy/libraries/quickjs-ng.patch.
 
 END
   cut -d' ' -f1,2 <<<"$packages"
