@@ -36,7 +36,7 @@ struct worker {
   uv_poll_t poll;
   uv_work_t reaping;
   struct event ready;
-  uint64_t owner;   // an operation's id
+  uint64_t owner;   // an operation's id, or 0
   int64_t since_ms; // when the last call began or ended
   bool fresh;       // the owner has not called yet
   bool scoped;      // the owner has sent its scope
@@ -44,7 +44,7 @@ struct worker {
   bool busy;        // a call's result has not been read yet
   bool awaited;     // the owner is waiting for that result
   bool broken;      // the process is gone
-  bool demoted;     // Its priority was lowered, which cannot be undone, so it is not reused for another owner.
+  bool spent;       // It is exiting, or its priority was lowered for good, so it is not reused for another owner.
   struct buf out, in;
   size_t call_at, sent; // the offsets in `out` of the call and of the first unsent byte
 };
@@ -91,10 +91,10 @@ static void tend(uv_timer_t *timer) {
     struct worker *w = p->all[i];
     int64_t age = loop_now_ms(p->loop) - w->since_ms;
     bool owned = operation_find(p->loop, w->owner) != NULL, given_up = w->busy && !w->awaited && age > LONG_MS;
-    if (given_up || (!owned && (w->busy || w->demoted || age > IDLE_MS)))
+    if (given_up || (!owned && (w->busy || w->spent || age > IDLE_MS)))
       end_worker(p, w);
-    else if (w->busy && !w->demoted && age > LONG_MS)
-      w->demoted = setpriority(PRIO_PROCESS, (id_t)w->pid, getpriority(PRIO_PROCESS, 0) + NICER) == 0;
+    else if (w->busy && !w->spent && age > LONG_MS)
+      w->spent = setpriority(PRIO_PROCESS, (id_t)w->pid, getpriority(PRIO_PROCESS, 0) + NICER) == 0;
   }
   if (!p->n) (void)uv_timer_stop(timer);
 }
@@ -186,7 +186,7 @@ static struct worker *spare_worker(struct workers *p) {
     struct worker *w = p->all[i];
     if (w->busy) continue;
     bool owned = operation_find(p->loop, w->owner) != NULL;
-    if (poll(&(struct pollfd){.fd = w->fd}, 1, 0) > 0 || (!owned && w->demoted))
+    if (poll(&(struct pollfd){.fd = w->fd}, 1, 0) > 0 || (!owned && w->spent))
       end_worker(p, w);
     else if (!owned)
       return w;
@@ -265,7 +265,12 @@ static const bson_t *advance(struct worker *w, const bson_t *call, const bson_t 
     if (!transfer(w)) return NULL;
     w->busy = false;
     w->since_ms = (int64_t)uv_now(w->poll.loop);
-    if (w->out.len - w->call_at == call->len && !memcmp(w->out.data + w->call_at, bson_get_data(call), call->len))
+    // After its last answer, the process exits. The operation's next call gets another worker, and this one is ended.
+    bool last = doc_bool(DOC_VIEW(w->in.data, w->in.len), "last", false);
+    if (last) w->owner = 0;
+    w->spent |= last;
+    if (last ||
+        (w->out.len - w->call_at == call->len && !memcmp(w->out.data + w->call_at, bson_get_data(call), call->len)))
       return arena_bson_copy(a, w->in.data, w->in.len);
   }
 }

@@ -35,12 +35,37 @@ struct engine {
   JSValue hooks;
   size_t stack_bytes; // the part of the stack that scripts may use
   size_t heap_bytes;
-  bool exhausted;      // memory was refused during this call
   struct buf compiled; // the library
   bson_t setup, call;
 };
 
+// --- answers ---
+
+static void send_answer(const uint8_t *data, size_t len) {
+  while (len) {
+    ssize_t n = write(STDIN_FILENO, data, len);
+    if (n <= 0) _exit(0);
+    data += n;
+    len -= (size_t)n;
+  }
+}
+
+static void answer_failure(const char *why, bool last) {
+  bson_t *failure = BCON_NEW("errmsg", BCON_UTF8(why), "last", BCON_BOOL(last));
+  send_answer(bson_get_data(failure), failure->len);
+  bson_destroy(failure);
+}
+
 // --- memory ---
+
+// QuickJS ignores many failed allocations, and then computes wrong results or corrupts its heap. It therefore never
+// sees one.
+static __attribute__((noreturn)) void end_without_memory(void) {
+  char why[64];
+  (void)snprintf(why, sizeof why, "Out of memory: scripts have %d MB", HEAP_MB);
+  answer_failure(why, true);
+  _exit(0);
+}
 
 static size_t usable_size(const void *p) {
   return malloc_usable_size((void *)p);
@@ -56,8 +81,8 @@ static void *resize(void *engine, void *p, size_t size) {
   struct engine *e = engine;
   size_t others = e->heap_bytes - usable_size(p);
   void *moved = size <= limit && others + size <= limit ? realloc(p, size ?: 1) : NULL;
-  if (moved) e->heap_bytes = others + usable_size(moved);
-  e->exhausted |= !moved;
+  if (!moved) end_without_memory();
+  e->heap_bytes = others + usable_size(moved);
   return moved;
 }
 
@@ -67,8 +92,7 @@ static void *allocate(void *engine, size_t size) {
 
 // QuickJS has checked that the product does not overflow.
 static void *allocate_zeroed(void *engine, size_t count, size_t size) {
-  void *p = allocate(engine, count * size);
-  return p ? memset(p, 0, count * size) : NULL;
+  return memset(allocate(engine, count * size), 0, count * size);
 }
 
 // --- natives ---
@@ -196,15 +220,6 @@ static JSValue field_to_js(JSContext *js, const bson_t *doc, const char *name) {
   return doc_value(doc, name, &v) ? convert_to_js(js, &v) : JS_UNDEFINED;
 }
 
-static void send_answer(const uint8_t *data, size_t len) {
-  while (len) {
-    ssize_t n = write(STDIN_FILENO, data, len);
-    if (n <= 0) _exit(0);
-    data += n;
-    len -= (size_t)n;
-  }
-}
-
 // Calls a hook and sends its result. Returns false if an exception is pending instead.
 static bool answer_with(JSContext *js, const char *hook, int argc, JSValue *argv) {
   CONVERTED(answer);
@@ -225,22 +240,14 @@ static bool answer_call(struct engine *e) {
   return answer_with(js, "run", 6, (JSValue[]){code, use, subject, args, scope, stored});
 }
 
-static void answer_failure(const char *why) {
-  bson_t *failure = BCON_NEW("errmsg", BCON_UTF8(why));
-  send_answer(bson_get_data(failure), failure->len);
-  bson_destroy(failure);
-}
-
 static void serve(struct engine *e) {
   if (!e->js || doc_bool(&e->setup, "fresh", false)) new_heap(e);
   JSContext *js = e->js;
-  e->exhausted = false;
   if (answer_call(e)) return;
   LOCAL_VALUE(thrown, JS_HasException(js) ? JS_GetException(js) : JS_UNDEFINED);
-  if (!e->exhausted && answer_with(js, "explain", 1, (JSValue[]){thrown})) return;
+  if (answer_with(js, "explain", 1, (JSValue[]){thrown})) return;
   JS_FreeValue(js, JS_GetException(js));
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  answer_failure(e->exhausted ? arena_printf(a, "Out of memory: scripts have %d MB", HEAP_MB) : "uncaught exception");
+  answer_failure("uncaught exception", false);
 }
 
 // --- the process ---
@@ -292,6 +299,7 @@ void engine_main(void) {
     else
       answer_failure(
           "Scripts cannot be confined, because this kernel or emulator rejects seccomp filters. If you trust "
-          "every client, start the daemons with the environment variable " ENGINE_UNCONFINED "=1.");
+          "every client, start the daemons with the environment variable " ENGINE_UNCONFINED "=1.",
+          false);
   }
 }

@@ -7,7 +7,7 @@
 // Standard input is a socket, from which it receives two documents for each call,
 //   {fresh: forget what earlier calls left, scope and stored: global variables}
 //   {code, use, subject, args}   (script.h)
-// and replies with one: {value} or {code, errmsg}.
+// and replies with one: {value} or {code, errmsg}. When memory runs out, it replies {errmsg, last: true} and exits.
 #ifndef SHARDLET_QUERY_SCRIPT_ENGINE_H
 #define SHARDLET_QUERY_SCRIPT_ENGINE_H
 
