@@ -5,7 +5,7 @@
   var LAST_MATCH = /\bRegExp\s*(\[|\.\s*(\$|input|last|left|right))/;
   var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
   var EACH_MS = 10, EACH_BYTES = 8192, now = Date.now; // several calls must stay within the limits of one
-  var compiled = Object.create(null);
+  var compiled = Object.create(null), valuesOf = Object.values;
 
   // The daemon accepts only the codes that failure_code() in script.c lists.
   internal.fail = function (code, message) {
@@ -50,8 +50,14 @@
     return (compiled[text] = ofText(text));
   };
 
+  /** Calls a function. As on MongoDB, the named properties of a returned array become elements, but those of a nested array do not. */
+  function resultOf(f, args) {
+    var value = f.apply({}, args);
+    return internal.isArray(value) ? valuesOf(value) : value;
+  }
+
   var uses = [
-    function call(f, _subject, args) { return f.apply({}, args); },
+    function call(f, _subject, args) { return resultOf(f, args); },
     function test(f, doc) { return Boolean(f.call(globalThis.obj = doc)); },
     function map(f, doc) {
       var emitted = [];
@@ -69,7 +75,7 @@
     function each(f, _subject, calls) {
       var results = [], bytes = 0, end = now() + EACH_MS;
       for (var i = 0; i < calls.length && (i === 0 || (bytes < EACH_BYTES && now() < end)); i++) {
-        var value = results[i] = f.apply({}, calls[i]);
+        var value = results[i] = resultOf(f, calls[i]);
         if (typeof value === 'number') continue;
         results[i] = internal.copy({ value: value }); // a later call may change the value
         bytes += internal.size(results[i]);

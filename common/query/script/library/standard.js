@@ -9,20 +9,24 @@
 
   internal.isArray = Array.isArray; // Unlike JS_IsArray(), it looks through a proxy.
   for (var name of ['atob', 'btoa', 'DOMException', 'performance', 'queueMicrotask']) delete globalThis[name];
+  // MongoDB lacks these two. In QuickJS, they leak objects and expose the engine's own functions (its commits 07e30aa and a13b615).
+  delete Error.prepareStackTrace;
+  delete Error.stackTraceLimit;
 
   // --- sorting ---
 
-  var nativeSort = Array.prototype.sort;
+  var nativeSort = Array.prototype.sort, nativeFilter = Array.prototype.filter;
 
   // MongoDB's engine asks only whether an earlier element belongs after a later one. Scripts therefore work there with
   // comparisons that return a boolean or that never return 0.
   define(Array.prototype, {
     sort: function (compare) {
       if (typeof compare !== 'function') return nativeSort.call(this, compare);
-      var was = Array.from(this);
+      var was = nativeFilter.call(this, () => true); // without the holes, which go to the end
       function behind(a, b) { return a === undefined || b === undefined ? b !== undefined : compare(a, b) > 0; }
       var order = nativeSort.call([...was.keys()], (i, k) => (i < k ? (behind(was[i], was[k]) ? 1 : -1) : (behind(was[k], was[i]) ? -1 : 1)));
       order.forEach((from, to) => { this[to] = was[from]; });
+      for (var hole = was.length; hole < this.length; hole++) delete this[hole];
       return this;
     }
   });
@@ -59,7 +63,8 @@
     var ms = /^(\d{4}|[-+]\d{6})(-\d\d){0,2}($|T)/.test(text) ? NativeDate.parse(text) : NaN;
     if (!isNaN(ms)) return ms;
     var read = internal.date(text) || { ms: NaN };
-    return read.zoned ? read.ms : read.ms + 60000 * new NativeDate(read.ms).getTimezoneOffset();
+    var utc = new NativeDate(read.ms);
+    return read.zoned || isNaN(utc) ? utc.getTime() : NativeDate.parse(utc.toISOString().slice(0, -1)); // without its Z, the time is local
   }
 
   globalThis.Date = function Date(...args) {
