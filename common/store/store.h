@@ -164,6 +164,8 @@ struct collection *collection_ref(struct collection *c); // Keeps the struct, bu
 void collection_unref(struct collection *c);
 // Calls fn for each collection and view in namespace order, until fn returns false.
 void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collection *c), void *ctx);
+// Calls fn for the namespace of each collection and view, in any order, until fn returns false. fn must not yield.
+void store_each_namespace(struct store *s, bool (*fn)(void *ctx, const void *ns, size_t len, void *unused), void *ctx);
 const struct index *collection_index(const struct collection *c, const char *name);
 const struct index *collection_index_by_key(const struct collection *c, const bson_t *key);
 struct range_file *collection_file(const struct collection *c, uint32_t id);

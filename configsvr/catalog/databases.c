@@ -51,10 +51,12 @@ struct create {
   struct database_type result;
 };
 
+static bool check_not_internal(const char *db, struct error *err) {
+  return (strcasecmp(db, "admin") != 0 && strcasecmp(db, "config") != 0 && strcasecmp(db, "local") != 0) ||
+         error_set(err, ERR_InvalidOptions, "Cannot manually create database '%s'", db);
+}
+
 static bool check_name(const char *db, struct error *err) {
-  if (strcmp(db, "admin") == 0 || strcmp(db, "config") == 0 || strcmp(db, "local") == 0) {
-    return error_set(err, ERR_InvalidOptions, "Cannot manually create database '%s'", db);
-  }
   if (*db == '\0' || strlen(db) > 63 || strpbrk(db, "/\\. \"$")) {
     return error_set(err, ERR_InvalidNamespace, "Invalid db name specified: %s", db);
   }
@@ -125,6 +127,7 @@ static bool create(struct request *r, struct create *x, struct error *err) {
   bool found;
   if (!check_name(x->db, err) || !find_existing(cs, r->op->arena, x, &found, err)) return false;
   if (found) return repl_barrier(r->op, cs->node.repl, err);
+  if (!check_not_internal(x->db, err)) return false;
   x->chosen = x->asked;
   if (x->asked && !catalog_need_shard(cs, r->op->arena, x->asked, &shard, err)) return false;
   if (!x->asked && !least_loaded(r->op, cs, &x->chosen, err)) return false;

@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
+#include "common/node/catalog/database_case.h"
 #include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
@@ -137,8 +138,14 @@ struct collection *ddl_namespace(struct store *s, const char *ns) {
   return c ? c : store_view(s, ns);
 }
 
+// A daemon's own step has no command. It follows the config server, which has checked the name.
+static bool check_case(const struct ddl *d, const char *ns, struct error *err) {
+  return !d->command || database_check_case(d->node, ns, err);
+}
+
 static enum ddl_effect effect_of_create(struct ddl *d, struct write *w, void *ns, struct error *err) {
-  return ddl_namespace(d->node->store, ns) ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
+  if (ddl_namespace(d->node->store, ns)) return DDL_COMPATIBLE;
+  return check_case(d, ns, err) ? DDL_EXCLUSIVE : DDL_FAILS;
 }
 
 // Two clients may choose one UUID for different names, so the UUID is locked like a namespace until the change is applied.
@@ -318,7 +325,8 @@ static bool lock_for_rename(struct ddl *d, struct write *w, const char *from, co
     if (!write_wait(d->op, w, err)) return false;
   }
   if (ddl_may_act(d, err) && may_rename(d, from, err) && may_replace(d, to, err) &&
-      check_rename(d, store_collection(s, from), store_collection(s, to), from, to, drop_target, err))
+      check_rename(d, store_collection(s, from), store_collection(s, to), from, to, drop_target, err) &&
+      check_case(d, to, err))
     return true;
   write_abandon(w);
   return false;

@@ -10,6 +10,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/trace.h"
 #include "common/net/remote/realistic.h"
+#include "common/node/catalog/database_case.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/concern_limit.h"
 #include "common/node/crud/pending_versions.h"
@@ -407,6 +408,10 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   if (!node_still(n, b->access, true, err)) {
     write_abandon(w);
     return STEP_AGAIN;
+  }
+  if (!database_check_case(n, b->ns, err)) {
+    write_abandon(w);
+    return STEP_FAILED;
   }
   uint8_t uuid[16];
   uuid_new(uuid);

@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/database_case.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/internal.h"
@@ -25,6 +26,7 @@ static bool may_add(const struct request *r, const char *ns, const bson_t *optio
   if (!collection_kind_allows(collection_kind_of(options), FEATURE_TRANSACTION_CREATE, ns, err)) return false;
   if (request_collection(r, ns) || store_view(request_node(r)->store, ns))
     return error_set(err, ERR_NamespaceExists, "Collection %s already exists.", ns);
+  if (!database_check_case(request_node(r), ns, err)) return false;
   for (const struct creation *c = r->transaction->creations; c; c = c->next) n++;
   return n < MAX_CREATIONS || error_set(err, ERR_TransactionTooLarge,
                                         "A transaction can create at most %d collections on a shard", MAX_CREATIONS);
@@ -62,6 +64,7 @@ static bool claim_name(struct transaction *t, const struct access *access) {
 
 bool creations_claim(struct transaction *t, struct error *err) {
   for (const struct creation *c = t->creations; c; c = c->next) {
+    if (!database_check_case(t->node, c->access->ns, err)) return false;
     if (claim_name(t, c->access)) continue;
     return error_set(err, ERR_WriteConflict,
                      "Caused by :: Collection namespace '%s' is already in use, or its database has changed. :: Please "

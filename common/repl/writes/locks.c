@@ -419,6 +419,14 @@ static void describe(const struct lock *l, struct bson_array *to) {
   bson_array_add(to, doc);
 }
 
+void lock_each_exclusive_namespace(const struct lock_table *t, void (*fn)(void *ctx, const char *ns, size_t len),
+                                   void *ctx) {
+  for (size_t i = 0; i < t->n_slots; i++)
+    for (const struct lock *l = t->slots[i]; l; l = l->next)
+      for (const struct hold *h = lock_is_namespace(l) ? l->holds : NULL; h; h = h->next_of_lock)
+        if (h->mode == LOCK_EXCLUSIVE && !h->owner->ended) fn(ctx, (const char *)l->key, l->key_len);
+}
+
 void lock_table_describe(const struct lock_table *t, bson_t *array) {
   struct bson_array to = {.bson = array};
   for (size_t i = 0; i < t->n_slots; i++)

@@ -105,6 +105,9 @@ void lock_seal(struct lock_owner *o);
 bool lock_await_sealed(struct operation *op, struct lock_owner *o, int64_t limit_ms, bool *none_left,
                        struct error *err);
 
+// Calls fn for each namespace that is locked exclusively. It visits all locks.
+void lock_each_exclusive_namespace(const struct lock_table *t, void (*fn)(void *ctx, const char *ns, size_t len),
+                                   void *ctx);
 size_t lock_count(const struct lock_table *t);
 // Appends {resourceId, granted: [{mode, inTransaction}], numPending} for each namespace that is locked.
 void lock_table_describe(const struct lock_table *t, bson_t *array);

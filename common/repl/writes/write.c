@@ -208,6 +208,10 @@ bool write_lock_namespace(struct write *w, const char *ns, bool exclusive) {
   return write_take_lock(w, LOCK_NAMESPACE, ns, strlen(ns), exclusive ? LOCK_EXCLUSIVE : LOCK_SHARED);
 }
 
+void write_each_changing_namespace(const struct repl *r, void (*fn)(void *ctx, const char *ns, size_t len), void *ctx) {
+  lock_each_exclusive_namespace(&r->proposals.locks, fn, ctx);
+}
+
 bool write_lock_name(struct write *w, const char *name) {
   return write_take_lock(w, LOCK_NAME, name, strlen(name), LOCK_EXCLUSIVE);
 }

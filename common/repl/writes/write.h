@@ -66,6 +66,8 @@ bool write_lock_name(struct write *w, const char *name); // Locks any other name
 // Repeats write_lock_namespace() and write_wait() until the write has the lock. It must be the statement's first lock,
 // because a wait releases the locks that have no change yet.
 bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive, struct error *err);
+// Calls fn for each namespace that any write has locked exclusively. These include all that are being created.
+void write_each_changing_namespace(const struct repl *r, void (*fn)(void *ctx, const char *ns, size_t len), void *ctx);
 // Makes write_wait() fail with LockTimeout after half a second, instead of aborting the transactions that block an
 // exclusive namespace lock.
 void write_yields_to_transactions(struct write *w);

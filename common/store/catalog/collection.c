@@ -324,6 +324,10 @@ void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collect
   free(all.list);
 }
 
+void store_each_namespace(struct store *s, bool (*fn)(void *ctx, const void *ns, size_t len, void *unused), void *ctx) {
+  map_each(s->by_ns, fn, ctx);
+}
+
 const struct index *collection_index(const struct collection *c, const char *name) {
   for (size_t i = 0; i < c->n_indexes; i++) {
     if (strcmp(c->indexes[i]->name, name) == 0) return c->indexes[i];
