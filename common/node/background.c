@@ -1,4 +1,5 @@
 // Starts the fibers that run a member's background work, and ends them when the member stops.
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/base/buf.h"
@@ -23,7 +24,9 @@ void node_background(struct node *n, const char *what, void (*fn)(struct operati
   struct background *b = object_new(sizeof *b);
   *b = (struct background){.node = n, .fn = fn, .arg = arg};
   n->own->fibers++;
-  operation_start(n->loop, arena_printf(n->own->arena, "node: %s", what), run_background, b)->background = true;
+  char name[128];
+  (void)snprintf(name, sizeof name, "node: %s", what);
+  operation_start(n->loop, name, run_background, b)->background = true;
 }
 
 static bool is_background(void *ctx, const struct operation *op) {

@@ -38,6 +38,7 @@
 #include "common/service/faults/daemon_names.h"
 #include "common/service/faults/fail_points.h"
 #include "common/service/faults/faults.h"
+#include "common/node/crud/capped_trim.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/validation.h"
 #include "common/node/crud/where.h"
@@ -193,6 +194,7 @@ static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   if (h->role_changed) h->role_changed(h->ctx, state, term);
   if (state != MEMBER_PRIMARY) return;
   index_builds_resume(n);
+  trims_resume(n);
   if (!repl_config(n->repl))
     node_background(n, "conversion", await_conversion, n);
   else if (!n->own->standalone)

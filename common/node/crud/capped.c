@@ -3,84 +3,45 @@
 
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
+#include "common/node/crud/capped_trim.h"
 #include "common/node/internal.h"
 #include "common/repl/writes/operations.h"
 #include "common/service/requests/oplog_operation.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/catalog/description.h"
 
-enum { SLICE = 500, SLICE_BYTES = 256 << 10 };
-// After this many evictions or bytes, an insert waits until its evictions are applied.
-enum { STEP_EVICTIONS = 2000, STEP_BYTES = 4 << 20 };
-
-// --- options ---
-
-bool capped_limits(const struct collection *c, struct capped_limits *out) {
-  if (!c->traits->capped) return false;
-  int64_t max = doc_i64(c->options, "max", 0);
-  *out = (struct capped_limits){doc_i64(c->options, "size", INT64_MAX), max > 0 ? max : INT64_MAX};
-  return true;
-}
-
-bool capped_check(const bson_t *command, struct error *err) {
-  bool has_size = doc_has(command, "size"), has_max = doc_has(command, "max");
-  if (!doc_bool(command, "capped", false))
-    return (!has_size && !has_max) ||
-           error_set(err, ERR_InvalidOptions,
-                     "the 'capped' field needs to be true when either the 'size' or 'max' fields are present");
-  if (!has_size) return error_set(err, ERR_InvalidOptions, "specify size:<n> when capped is true");
-  int64_t size = doc_i64(command, "size", 0), max = doc_i64(command, "max", 0);
-  if (size < 1)
-    return error_set(err, ERR_BadValue, "BSON field 'size' value must be >= 1, actual value '%lld'", (long long)size);
-  return max <= INT32_MAX ||
-         error_set(err, ERR_BadValue, "BSON field 'max' value must be < 2147483648, actual value '%lld'",
-                   (long long)max);
-}
-
-static void append_limits(bson_t *to, int64_t size, bool has_max, int64_t max) {
-  BSON_APPEND_BOOL(to, "capped", true);
-  doc_append_num(to, "size", size);
-  if (has_max) doc_append_num(to, "max", max > 0 ? max : INT32_MAX);
-}
-
-void capped_append(const bson_t *command, bson_t *options) {
-  if (!doc_bool(command, "capped", false)) return;
-  append_limits(options, doc_i64(command, "size", 0), doc_has(command, "max"), doc_i64(command, "max", 0));
-}
-
-const bson_t *capped_options(struct arena *a, const bson_t *options, const bson_t *command) {
-  bson_t *out = arena_bson(a);
-  bool has_max = doc_has(command, "cappedMax");
-  if (!has_max && !doc_has(command, "cappedSize")) return options;
-  append_limits(out, doc_i64(command, "cappedSize", doc_i64(options, "size", 0)), has_max || doc_has(options, "max"),
-                doc_i64(command, "cappedMax", doc_i64(options, "max", 0)));
-  bson_copy_to_excluding_noinit(options, out, "capped", "size", "max", NULL);
-  return out;
-}
+enum {
+  ENTRY_EVICTIONS = 2000, // the most that share the entry of an insert
+  ENTRY_BYTES = 4 << 20,  // the same for their size, unless the new document is larger
+  MAX_WAITS = 3,          // for documents other than the oldest, because busy writers could starve the insert
+};
 
 // --- room for a new document ---
 
-// The batch's count of the collection's contents. It is valid while no other command adds documents.
-struct capped_room {
-  uint64_t entry; // the log entry (write_entry()) for which the counts are valid
+// The collection as it will be when the batch's changes are applied.
+struct contents {
   int64_t count, bytes;
-  int64_t after;     // the record ids up to this one are being evicted
-  bool added;        // the counts include documents that this entry adds
-  struct scan *scan; // positioned after `after`, and saved between statements; NULL = none
-  struct arena *scan_arena;
+  int64_t after; // the documents up to this record id are evicted
 };
 
-static void evict(struct batch *b, struct collection *c, const struct scan_row *row, const bson_t *doc,
-                  struct capped_room *room) {
-  bson_value_t id;
-  if (!document_id(doc, &id)) id = value_null();
-  struct change_list *l = write_preceding_changes(b->w);
-  write_begin_operation(b->w);
-  change_delete(l, c, row->file, row->rid, &id);
-  room->count--;
-  room->bytes -= doc->len;
-  room->after = row->rid;
-}
+struct eviction {
+  struct document_place place;
+  const bson_t *doc;
+};
+
+// The batch's count of the collection's contents. It is valid while no other command adds documents.
+struct capped_room {
+  uint64_t entry; // `contents` is valid while the write fills the entry of this number
+  struct contents contents;
+  bool added;        // `contents` includes documents that this entry adds
+  struct scan *scan; // positioned after the last eviction, and is saved between statements; NULL = none
+  struct arena *scan_arena;
+  // --- The current statement ---
+  struct eviction *evictions; // in the batch's scratch arena
+  size_t n, cap;
+  bool needs_trim;
+  int waits;
+};
 
 // A later insert of the same _id in this batch has to wait until the eviction is applied.
 static bool lock_id(struct batch *b, struct collection *c, const bson_t *doc) {
@@ -96,110 +57,121 @@ static void close_scan(struct capped_room *room) {
   room->scan = NULL;
 }
 
-// Evicts the oldest document that is not being evicted yet. If there is none, it returns STEP_DONE and clears *found.
-static enum step evict_oldest(struct batch *b, struct collection *c, struct capped_room *room, bool *found,
-                              struct error *err) {
+static void release_trim(void *batch) {
+  struct batch *b = batch;
+  trim_release(b->trim);
+  b->trim = NULL;
+}
+
+static void await_trim(struct operation *op, void *batch) {
+  trim_await(op, ((struct batch *)batch)->trim);
+  release_trim(batch);
+}
+
+// Makes b->capped describe the collection.
+static enum step update_room(struct batch *b, struct collection *c) {
+  struct capped_room *room = b->capped;
+  if (!room) {
+    room = b->capped = arena_zalloc(b->op->arena, sizeof *room);
+    room->scan_arena = arena_child(b->op->arena);
+    arena_on_free(b->op->arena, release_trim, b);
+  }
+  if (b->trim) {
+    b->work = await_trim;
+    b->work_ctx = b;
+    return STEP_LONG;
+  }
+  // Only one command at a time adds documents. All entries of a write share this lock, as they share a session's.
+  if (!write_lock_session(b->w, c->uuid)) return STEP_WAIT;
+  if (room->entry == write_entry(b->w)) return STEP_DONE;
+  if (write_last_index(b->w) > repl_last_applied(b->n->repl).index) return STEP_WAIT;
+  struct collection_stats stats;
+  collection_stats(c, &stats);
+  close_scan(room);
+  room->entry = write_entry(b->w);
+  room->contents = (struct contents){.count = stats.count, .bytes = stats.bytes};
+  room->added = false;
+  return STEP_DONE;
+}
+
+// Finds the oldest document behind the record id `after`. Returns false if there is none.
+static bool find_oldest(struct batch *b, struct collection *c, int64_t after, struct eviction *out) {
+  struct capped_room *room = b->capped;
   if (!room->scan) room->scan = scan_open(room->scan_arena, c, &(struct scan_spec){.by_order = true});
   struct scan_row row;
   const bson_t *doc = NULL;
   struct error ended;
   while (!doc && scan_next(room->scan, &row, &ended)) {
-    if (row.rid > room->after) doc = scan_document(room->scan, &row);
+    if (row.rid > after) doc = scan_document(room->scan, &row);
   }
-  if (doc) doc = doc_copy(b->scratch, doc);
+  if (doc) *out = (struct eviction){{row.file, row.rid}, doc_copy(b->scratch, doc)};
   scan_save(room->scan);
-  *found = doc != NULL;
-  enum step step = doc ? batch_lock_document(b, c, row.rid, err) : STEP_DONE;
-  if (doc && step == STEP_DONE) step = unique_check(b, c, doc, NULL, row.rid, err);
-  if (doc && step == STEP_DONE && !lock_id(b, c, doc)) step = STEP_WAIT;
-  if (doc && step == STEP_DONE)
-    evict(b, c, &row, doc, room);
-  else
-    close_scan(room);
-  return step;
+  return doc != NULL;
 }
 
-enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
-  struct capped_limits most;
+static enum step lock_eviction(struct batch *b, struct collection *c, const struct eviction *e, struct error *err) {
+  enum step step = batch_lock_document(b, c, e->place.rid, err);
+  if (step == STEP_DONE) step = unique_check(b, c, e->doc, NULL, e->place.rid, err);
+  return step == STEP_DONE && !lock_id(b, c, e->doc) ? STEP_WAIT : step;
+}
+
+// Lists and locks the evictions that will share the entry of `doc`, and subtracts them from *rest.
+static enum step choose_evictions(struct batch *b, struct collection *c, struct capped_limits most, const bson_t *doc,
+                                  struct contents *rest, struct error *err) {
   struct capped_room *room = b->capped;
-  if (!capped_limits(c, &most) || doc_has(b->r->body, REPLAY_FIELD)) return STEP_DONE;
-  // invariant: only one command at a time adds documents. The collection's UUID is locked like a session, so all
-  // entries of the write share the lock.
-  if (!write_lock_session(b->w, c->uuid)) return STEP_WAIT;
-  if (!room) {
-    room = b->capped = arena_zalloc(b->op->arena, sizeof *room);
-    room->scan_arena = arena_child(b->op->arena);
-  }
-  if (room->entry != write_entry(b->w)) {
-    struct collection_stats stats;
-    if (write_last_index(b->w) > repl_last_applied(b->n->repl).index) return STEP_WAIT;
-    collection_stats(c, &stats);
-    close_scan(room);
-    *room = (struct capped_room){
-        .entry = write_entry(b->w), .count = stats.count, .bytes = stats.bytes, .scan_arena = room->scan_arena};
-  }
-  write_reserve_locks(b->w); // keeps the locks on the keys of the new document
-  const struct capped_room before = *room;
-  bool found = true;
-  while (room->count && (room->count >= most.documents || room->bytes + doc->len > most.bytes)) {
-    if (before.count - room->count >= STEP_EVICTIONS || before.bytes - room->bytes >= doc->len + STEP_BYTES)
-      return STEP_WAIT;
-    enum step step = evict_oldest(b, c, room, &found, err);
+  int64_t least_bytes = rest->bytes - BSON_MAX((int64_t)doc->len, ENTRY_BYTES);
+  while (rest->count && (rest->count >= most.documents || rest->bytes + doc->len > most.bytes)) {
+    struct eviction e;
+    room->needs_trim = room->n == ENTRY_EVICTIONS || rest->bytes <= least_bytes;
+    if (room->needs_trim) break;
+    // The remaining documents can be this command's own, which it must see applied first.
+    if (!find_oldest(b, c, rest->after, &e)) return room->added ? STEP_WAIT : STEP_DONE;
+    enum step step = lock_eviction(b, c, &e, err);
+    room->needs_trim = step != STEP_DONE && step != STEP_FAILED && room->n && ++room->waits > MAX_WAITS;
+    if (room->needs_trim) break;
     if (step != STEP_DONE) return step;
-    // Only this command's own documents are left, and they can be evicted only after they are applied.
-    if (!found && room->added) return STEP_WAIT;
-    if (!found) break;
-    if (before.count - room->count < SLICE && before.bytes - room->bytes < doc->len) write_extend_entry(b->w);
+    ARENA_PUSH(b->scratch, room->evictions, room->n, room->cap, e);
+    *rest = (struct contents){rest->count - 1, rest->bytes - e.doc->len, e.place.rid};
   }
-  if (room->count < before.count) write_extend_entry(b->w);
-  room->count++;
-  room->bytes += doc->len;
-  room->added = true;
   return STEP_DONE;
 }
 
-// --- convertToCapped ---
+static bool evicts(const struct batch *b, const struct collection *c) {
+  return c->traits->capped && !doc_has(b->r->body, REPLAY_FIELD);
+}
 
-// Deletes a slice of the oldest documents that exceed the limits. The caller holds the namespace's exclusive lock.
-static bool trim(struct ddl *d, struct write *w, struct collection *c, bool *more) {
+enum step capped_prepare(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
   struct capped_limits most;
-  struct collection_stats stats;
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct scan *s = scan_open(a, c, &(struct scan_spec){.by_order = true});
-  struct scan_row row;
-  struct error ended;
-  size_t n = 0, bytes = 0;
-  collection_stats(c, &stats);
-  bool capped = capped_limits(c, &most);
-  while (capped && n < SLICE && bytes < SLICE_BYTES && (stats.count > most.documents || stats.bytes > most.bytes) &&
-         scan_next(s, &row, &ended)) {
-    const bson_t *doc = scan_document(s, &row);
-    bson_value_t id;
-    if (!doc || !document_id(doc, &id)) continue;
-    change_delete(write_changes(w), c, row.file, row.rid, &id);
-    stats.count--;
-    stats.bytes -= doc->len;
-    bytes += doc->len;
-    n++;
+  if (!evicts(b, c) || !capped_limits(c, &most)) return STEP_DONE;
+  enum step step = update_room(b, c);
+  if (step != STEP_DONE) return step;
+  struct capped_room *room = b->capped;
+  struct contents rest = room->contents;
+  room->evictions = NULL;
+  room->n = room->cap = 0;
+  room->needs_trim = false;
+  step = choose_evictions(b, c, most, doc, &rest, err);
+  if (step != STEP_DONE) {
+    close_scan(room); // it has passed documents that stay
+    return step;
   }
-  scan_close(s);
-  *more = n == SLICE || bytes >= SLICE_BYTES;
-  return n > 0;
+  room->contents = (struct contents){rest.count + 1, rest.bytes + doc->len, rest.after};
+  room->added = true;
+  room->waits = 0;
+  return STEP_DONE;
 }
 
-static bool trim_all(struct ddl *d, const char *ns, struct error *err) {
-  for (bool more = true; more;) {
-    struct write *w = write_begin(d->op, d->node->repl);
-    if (!ddl_lock(d, w, ns, err)) return false;
-    struct collection *c = store_collection(d->node->store, ns);
-    if (!c || !trim(d, w, c, &more)) {
-      write_abandon(w);
-      return true;
-    }
-    if (!ddl_commit(d, w, err)) return false;
+void capped_evict(struct batch *b, struct change_list *l, const struct collection *c) {
+  if (!evicts(b, c)) return;
+  struct capped_room *room = b->capped;
+  for (size_t i = 0; i < room->n; i++) {
+    write_begin_operation(b->w);
+    change_remove(l, c, room->evictions[i].place, room->evictions[i].doc);
   }
-  return true;
+  if (room->needs_trim) b->trim = trim_start(b->n, b->w, c);
 }
+
+// --- convertToCapped ---
 
 static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *err) {
   struct write *w = write_begin(d->op, d->node->repl);
@@ -210,7 +182,7 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
     return error_set(err, ERR_NamespaceNotFound, "source collection %s does not exist", ns);
   }
   bson_t *options = arena_bson(d->op->arena);
-  append_limits(options, size, false, 0);
+  capped_append(ARENA_BCON(d->op->arena, "capped", BCON_BOOL(true), "size", BCON_INT64(size)), options);
   bson_copy_to_excluding_noinit(c->options, options, "capped", "size", "max", NULL);
   change_options(write_changes(w), c->uuid, options);
   for (size_t i = 1; i < c->n_indexes; i++) {
@@ -221,7 +193,15 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
   struct change_list *l = write_changes(w);
   write_begin_operation(w);
   change_announce(l, "convertToCapped", c->uuid, c->ns, about);
-  return ddl_commit(d, w, err) && (d->quiet || doc_has(d->command, REPLAY_FIELD) || trim_all(d, ns, err));
+  struct collection_stats stats;
+  collection_stats(c, &stats);
+  if (stats.bytes <= size || d->quiet || doc_has(d->command, REPLAY_FIELD)) return ddl_commit(d, w, err);
+  struct trim *t = trim_start(d->node, w, c);
+  bool ok = ddl_commit(d, w, err);
+  if (ok) trim_await(d->op, t);
+  trim_release(t);
+  d->index = repl_last_applied(d->node->repl).index;
+  return ok;
 }
 
 bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err) {

@@ -1,6 +1,10 @@
 // Capped collections. An insert evicts the oldest documents until the new document fits.
 //
 // Their natural order is the order of insertion, because only one command at a time may add documents.
+//
+// An insert that is not stored evicts nothing, because no eviction precedes it in the log. The evictions follow the
+// document in its entry, so no reader or new primary sees the one without the others. If they are too many for one entry,
+// a background job deletes the rest (capped_trim.h), and the command waits for it.
 #ifndef SHARDLET_NODE_CAPPED_H
 #define SHARDLET_NODE_CAPPED_H
 
@@ -12,11 +16,11 @@ struct capped_limits {
 // Returns false if the collection is not capped.
 bool capped_limits(const struct collection *c, struct capped_limits *out);
 
-// Evicts the oldest documents until `doc` fits. Does nothing if the collection is not capped. Call it after all other
-// checks of the insert. The evictions share an entry with `doc`, so that no reader or new primary sees them without it.
-// Some of them can take effect earlier if there are more than 500, if the collection was already too large, or if the
-// function returns STEP_WAIT.
-enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
+// An insert calls these two functions in one step. They do nothing if the collection is not capped, and they do not yield.
+// capped_prepare() chooses and locks the documents that `doc` evicts, and changes nothing. Call it after all other checks.
+// If it returns STEP_DONE, add the document to `l`, and then call capped_evict().
+enum step capped_prepare(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
+void capped_evict(struct batch *b, struct change_list *l, const struct collection *c);
 
 // capped_check() validates the options {capped, size, max} of a create command, and fails with InvalidOptions or
 // BadValue. capped_append() appends them in the catalog's form.

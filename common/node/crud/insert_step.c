@@ -57,7 +57,7 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   if (step != STEP_DONE) return step;
   if (!document_is_valid(b, p, err)) return STEP_FAILED;
   if (b->transaction && !collection_allows(c, FEATURE_TRANSACTION_WRITES, err)) return STEP_FAILED;
-  step = capped_make_room(b, c, doc, err);
+  step = capped_prepare(b, c, doc, err);
   if (step != STEP_DONE) {
     b->partly = false; // The document is not inserted yet, so the statement can be routed and evaluated again.
     return step;
@@ -72,5 +72,6 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   l->of_move = false;
   batch_wrote(b, c, file->id, rid, doc);
   batch_record(b, l, p->answer, c, &at);
+  capped_evict(b, l, c);
   return STEP_DONE;
 }

@@ -13,6 +13,7 @@
 #include "common/node/catalog/database_case.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/concern_limit.h"
+#include "common/node/crud/capped_trim.h"
 #include "common/node/crud/pending_versions.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
@@ -358,14 +359,20 @@ static void note_read_time(const struct batch *b) {
     state->read_time = BSON_MAX(state->read_time, store_changed_until(b->n->store, b->ns));
 }
 
-bool batch_commit(struct batch *b, struct error *err) {
-  note_read_time(b);
+static bool commit_last(struct batch *b, struct error *err) {
   // A current own view has changes that are still to be applied, and their commit confirms the primary.
   bool has_changes = !write_is_empty(b->w) || (b->view.own_view && !batch_own_view_is_outdated(b));
   if (b->transaction || !has_changes) return commit_evaluated(b, err);
   end_reservation(b);
   if (b->view.sees_overlay) operation_concern(b->op)->needs_barrier = false;
   return node_commit_last(b->op, b->w, b->retryable, err) || fail_command(b, err);
+}
+
+bool batch_commit(struct batch *b, struct error *err) {
+  note_read_time(b);
+  if (!commit_last(b, err)) return false;
+  if (b->trim && !operation_concern(b->op)->unconfirmed) trim_await(b->op, b->trim);
+  return true;
 }
 
 static bool check_again(struct batch *b, struct error *err) {

@@ -92,6 +92,7 @@ struct batch {
   struct arena *ahead_arena; // NULL until it is needed
   struct reservation reserved;
   struct capped_room *capped; // see crud/capped.h; NULL until a capped collection is written
+  struct trim *trim;          // the job that finishes the evictions of the last insert (crud/capped_trim.h), or NULL
   bool unkeyed_record;        // the statement's record for retries migrates with every chunk
   uint32_t oplog_batch;       // the limit of write_add_to_batch() for the current statement's documents
   int64_t started_us;

@@ -245,12 +245,12 @@ void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most) 
   }
 }
 
-void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, struct hold_range reserved) {
+void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to) {
   struct hold **at = &from->holds;
   for (struct hold *h; (h = *at);) {
     uint8_t kind = h->lock->kind;
     bool for_both = h->repeated || kind == LOCK_SESSION || kind == LOCK_NAMESPACE || kind == LOCK_NAME;
-    if (h->number >= from->mark || (!for_both && h->number >= reserved.first && h->number < reserved.end)) {
+    if (h->number >= from->mark) {
       *at = h->next_of_owner;
       h->owner = to;
       h->next_of_owner = to->holds;

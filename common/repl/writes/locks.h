@@ -20,10 +20,6 @@ enum lock_mode {
 
 struct hold;
 
-struct hold_range {
-  uint64_t first, end; // the numbers of the holds; `end` is excluded
-};
-
 struct lock_owner {
   uint64_t writer; // identifies the write, so it is the same for all of its proposals
   uint64_t mark;   // holds with lower numbers belong to earlier statements, whose changes are not applied
@@ -61,8 +57,8 @@ void lock_release_all(struct lock_table *t, struct lock_owner *o); // Also wakes
 void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
 // Prepares `to` to continue the write of `from`, whose entry is full. The holds from `from->mark` on move to `to`. Of the
 // earlier holds, both owners keep those on sessions, namespaces and names, and those that a later statement has
-// taken again. The others move if they are `reserved`.
-void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, struct hold_range reserved);
+// taken again.
+void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to);
 
 // Marks an owner whose changes are in the overlay, and wakes the waiters that may now pass it (rule U2 in
 // overlay/overlay.h). It must take no further locks. Its holds are only counted from now on, so that the cost of a request

@@ -310,7 +310,7 @@ static void send_open(struct write *w) {
 
 static void continue_in_new_entry(struct write *w) {
   struct proposal *next = proposal_new(w->writer);
-  lock_continue(&w->ps->locks, &w->open->owner, &next->owner, w->reserved);
+  lock_continue(&w->ps->locks, &w->open->owner, &next->owner);
   send_open(w);
   if (w->failed) {
     proposal_unref(w->ps, next);
@@ -321,16 +321,11 @@ static void continue_in_new_entry(struct write *w) {
   w->entry = ++w->ps->entries;
 }
 
-void write_reserve_locks(struct write *w) {
-  open_proposal(w);
-  w->reserved = (struct hold_range){w->open->owner.mark, w->ps->locks.next_hold};
-}
-
 void write_extend_entry(struct write *w) {
   w->extends = true;
 }
 
-struct change_list *write_preceding_changes(struct write *w) {
+struct change_list *write_changes(struct write *w) {
   open_proposal(w);
   write_expect(w, 0);
   // The first entry is smaller, so that the log writes it while the rest of the batch is evaluated.
@@ -341,12 +336,6 @@ struct change_list *write_preceding_changes(struct write *w) {
   // Locks that are taken from now on belong to the next statement.
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold;
   return &w->list;
-}
-
-struct change_list *write_changes(struct write *w) {
-  struct change_list *l = write_preceding_changes(w);
-  w->reserved = (struct hold_range){0};
-  return l;
 }
 
 void write_split_at(struct write *w, size_t bytes) {

@@ -85,14 +85,8 @@ void write_sees_overlay(struct write *w, bool sees);
 // commit form one entry.
 struct change_list *write_changes(struct write *w);
 void write_atomic(struct write *w);
-// A statement may have to make other changes before its own, such as evictions from a capped collection, and these can
-// fill entries. It calls write_reserve_locks() when it has the locks for its own change, and then
-// write_preceding_changes() instead of write_changes() for each other change. The reserved locks then belong to the entry
-// that the next write_changes() returns.
-void write_reserve_locks(struct write *w);
-struct change_list *write_preceding_changes(struct write *w);
-// Makes the next write_changes() or write_preceding_changes() return the current entry, even if that entry is full.
-void write_extend_entry(struct write *w);
+void write_extend_entry(
+    struct write *w); // Makes the next write_changes() return the current entry, even if it is full.
 // An atomic or held write can be divided into parts, which it proposes as an entry group (common/store/entry_group.h).
 // write_end_part() ends the current part unless it is empty. After write_split_at(), write_changes() does so when the
 // part has reached `bytes`, or one change for every 256 of `bytes`. Call write_expect() before write_changes() with the

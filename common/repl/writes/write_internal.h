@@ -12,8 +12,7 @@ struct write {
   struct write_parts parts; // the changes before those in `list`, if the proposal is an entry group
   size_t part_bytes;        // see write_split_at(); 0 = never
   size_t lock_bytes;
-  struct hold_range reserved; // see write_reserve_locks()
-  bool extends;               // see write_extend_entry()
+  bool extends; // see write_extend_entry()
   struct proposals *ps;
   uint64_t writer;
   struct proposal *open;  // NULL = nothing locked or changed since the last one

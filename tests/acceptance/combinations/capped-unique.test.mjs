@@ -1,5 +1,5 @@
-// An insert into a full capped collection can log its evictions in earlier entries than its document. Its unique keys must
-// stay locked until the document is applied.
+// An insert into a full capped collection can have large evictions. Its unique keys must stay locked until its document is
+// applied.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

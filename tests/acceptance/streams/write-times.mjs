@@ -41,8 +41,6 @@ async function expire(c, session, client, s) {
 }
 
 const capped = max => ({ options: { capped: true, size: 1 << 20, max } });
-// shardlet evicts a document before the insert, and MongoDB after it.
-const full = { ...capped(6), sorted: true, omit: ['snapshots'] };
 
 // Each write starts with a new collection that has `options` and `count` documents. `omit` lists the parts that are not compared.
 const writes = [
@@ -54,8 +52,8 @@ const writes = [
   ['insertMany that stops at a duplicate', command('insert', { documents: [10, 11, 0, 12].map(_id => ({ _id })) })],
   ['insertMany, clustered', bulk(ids(10, 3).map(insert)), { options: { clusteredIndex: { key: { _id: 1 }, unique: true } } }],
   ['insertMany, capped', bulk(ids(10, 3).map(insert)), capped(100)],
-  ['insertOne, capped and full', bulk([insert(10)]), full],
-  ['insertMany, capped and full', bulk(ids(10, 3).map(insert)), full],
+  ['insertOne, capped and full', bulk([insert(10)]), capped(6)],
+  ['insertMany, capped and full', bulk(ids(10, 3).map(insert)), capped(6)],
   ['updateMany', (c, session) => c.updateMany(among(0, 1, 2), increment, { session })],
   ['updates', bulk(ids(0, 3).map(update))],
   ['upserts', bulk(ids(10, 3).map(update))],
@@ -95,7 +93,7 @@ async function snapshotAt(db, name, atClusterTime) {
 }
 
 /** Runs a write through the client `via`, and says its line. The line describes the oplog of `shard` and the events of `watched`. */
-async function describe(s, collection, name, write, { via, shard = 'sh1', watched = via, omit = [], sorted = false }) {
+async function describe(s, collection, name, write, { via, shard = 'sh1', watched = via, omit = [] }) {
   const db = s[via].db(s.name);
   await s.begin();
   const replied = await s[via].withSession(async session => {
@@ -107,7 +105,7 @@ async function describe(s, collection, name, write, { via, shard = 'sh1', watche
   const entries = await s[shard].db('local').collection('oplog.rs').find(filter).toArray(), operations = entries.map(operationsOf);
   const number = time => entries.findIndex(entry => time?.equals(entry.ts)) + 1;
   const parts = {
-    oplog: sorted ? operations.sort() : operations,
+    oplog: operations,
     events: (await s.events({ showExpandedEvents: true }, { via: watched, on: 1, silent: true })).map(event => number(event.clusterTime)),
     snapshots: await Promise.all(entries.map(entry => snapshotAt(db, collection, entry.ts))),
     reply: [number(replied)],
