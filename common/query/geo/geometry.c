@@ -319,21 +319,23 @@ bool geometry_asked(struct arena *a, const char *name, const bson_value_t *v, st
 
 // --- comparing ---
 
-// Tests by ray casting: `p` is inside if a ray from it to the right crosses an odd number of edges. Points on the
-// boundary count as inside.
+// Tests by ray casting: `p` is inside if a ray from it to the right meets an odd number of edges. Corners and the edges
+// that are parallel to an axis count as inside. As in MongoDB, a point on a slanted edge is inside only if the polygon
+// lies to its left.
 static bool polygon_has(const struct geometry *polygon, struct lnglat p) {
   bool inside = false;
   for (size_t i = 0, k = polygon->n - 1; i < polygon->n; k = i++) {
-    struct lnglat a = polygon->corners[i], b = polygon->corners[k];
+    struct lnglat a = polygon->corners[k], b = polygon->corners[i];
     if (p.lng == a.lng && p.lat == a.lat) return true;
     if (p.lat < fmin(a.lat, b.lat) || p.lat > fmax(a.lat, b.lat)) continue;
     if (a.lat == b.lat) {
       if (p.lng >= fmin(a.lng, b.lng) && p.lng <= fmax(a.lng, b.lng)) return true;
       continue;
     }
+    if (p.lat == fmin(a.lat, b.lat) || p.lng > fmax(a.lng, b.lng)) continue;
+    if (a.lng == b.lng && p.lng == a.lng) return true;
     double crossing = (p.lat - a.lat) * (b.lng - a.lng) / (b.lat - a.lat) + a.lng;
-    if (p.lng == crossing) return true;
-    if (p.lat != fmin(a.lat, b.lat) && p.lng < crossing) inside = !inside;
+    if (p.lng <= crossing) inside = !inside;
   }
   return inside;
 }

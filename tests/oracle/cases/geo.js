@@ -822,3 +822,12 @@ find({g: {$geoIntersects: {$geometry: {type: 'LineString', coordinates: [[5, 5],
 //= [{_id: 12}, {_id: 14}, {_id: 3}]
 find({g: {$geoIntersects: {$geometry: {type: 'Point', coordinates: [5, 2]}}}}, {projection: {_id: 1}})
 //= [{_id: 13}, {_id: 14}, {_id: 6}]
+
+// Points on the edges of a legacy polygon.
+documents({_id: 1, g: [1, 1]}, {_id: 2, g: [3, 1]}, {_id: 3, g: [1, 3]}, {_id: 4, g: [3, 3]}, {_id: 5, g: [0, 2]}, {_id: 6, g: [2, 0]})
+find({g: {$geoWithin: {$polygon: [[2, 0], [4, 2], [2, 4], [0, 2]]}}}, {projection: {_id: 1}})
+//= [{_id: 2}, {_id: 4}, {_id: 5}, {_id: 6}]
+find({g: {$geoWithin: {$polygon: [[0, 0], [4, 4], [4, 0]]}}}, {projection: {_id: 1}})
+//= [{_id: 2}, {_id: 6}]
+find({g: {$geoWithin: {$polygon: [[0, 0], [0, 3], [3, 3], [3, 0]]}}}, {projection: {_id: 1}})
+//= [{_id: 1}, {_id: 2}, {_id: 3}, {_id: 4}, {_id: 5}, {_id: 6}]
