@@ -198,8 +198,17 @@ static void append_document_key(struct buf *change, const bson_t *shard_key, con
   writer_end(change, key);
 }
 
+// A replacement can give the _id, or a field inside it, another numeric type.
+static bool has_identical_id(const bson_t *a, const bson_t *b) {
+  bson_iter_t x, y;
+  if (!doc_get(a, "_id", &x) || !doc_get(b, "_id", &y)) return true;
+  size_t len = x.next_off - x.off;
+  return len == y.next_off - y.off && !memcmp(x.raw + x.off, y.raw + y.off, len);
+}
+
 static bool has_same_key(const bson_t *shard_key, const bson_t *a, const bson_t *b) {
   bson_value_t x, y;
+  if (!has_identical_id(a, b)) return false;
   for (bson_iter_t it = doc_iter(shard_key); bson_iter_next(&it);) {
     bool in_a = path_get(a, bson_iter_key(&it), &x), in_b = path_get(b, bson_iter_key(&it), &y);
     if (in_a != in_b || (in_a && value_compare(&x, &y) != 0)) return false;

@@ -118,8 +118,6 @@ async function isPassedOver(d) {
 /** The first that holds counts. @type {Record<string, (difference: Difference) => boolean | Promise<boolean>>} */
 const reasons = {
   "MongoDB's two engines have two codes for the fault": d => codeOf(d.real) !== codeOf(d.ours) && faultOf(d.real) === faultOf(d.ours),
-  'an update that leaves a document as it was is not counted': d => (/\$(push|rename|replaceWith)|, \[\{/.test(d.statement) || /NaN.*\$(inc|mul)/s.test(d.source) ||
-    /\[.*null.*\$unset: \{.*\.[\d$]/s.test(d.source)) && sameBut(d, /nModified: \d+/g, () => ''),
   'the last digits of a decimal power or logarithm': d => powers.test(d.statement) && (sameBut(d, decimals, asDouble) ||
     (d.source.includes('Decimal') && !refusals(d) && isSame(d.pair, { ...d.trial, args: withShortPowers(d.trial.args) }))),
   'the last digits of a sum of decimals and doubles, by the order of adding': d => /\$(sum|avg)/.test(d.statement) && /[ [](0\.1\b|Double\(10{20}\))/.test(d.source) &&

@@ -33,17 +33,16 @@ static bool evaluate(const struct task *t, struct preparation *out, struct error
   *out = (struct preparation){.modified = true};
   if (t->before && !memory_admits(t->before->len, OLD_VERSION_COPIES, err)) return false;
   if (r->make && !r->make(r->statement, t->arena, t->before, out, err)) return false;
-  if (!out->modified && !out->validated) return true;
+  if (!out->modified) return true;
   if (out->after && doc_has(t->collection.options, "validator") &&
       !doc_bool(b->r->body, "bypassDocumentValidation", false)) {
     out->validity = validation_judge(b->n->own->validators, t->arena, &t->collection, t->before, out->after, r->budget);
     // A validator that exceeds the memory limit matches nothing, so the level `moderate` would accept any change.
     if (!memory_check(err)) return false;
   }
-  if (out->modified && (b->retryable || b->takes_moved))
-    out->answer = r->answer(r->statement, t->arena, t->before, out->after);
+  if (b->retryable || b->takes_moved) out->answer = r->answer(r->statement, t->arena, t->before, out->after);
   size_t written = (size_t)(out->after ? out->after->len : 0) + (out->answer ? out->answer->len : 0);
-  return !out->modified || memory_admits(written, WRITTEN_COPIES, err);
+  return memory_admits(written, WRITTEN_COPIES, err);
 }
 
 // Evaluates the copies, and may yield. The result of an interrupted evaluation is never used, because the command ends.

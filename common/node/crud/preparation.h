@@ -14,7 +14,6 @@
 struct preparation {
   const bson_t *after; // NULL: the document is deleted
   bool modified;       // if false, nothing is written and the other results are meaningless
-  bool validated;      // `validity` is computed even if the document is not modified
   struct validity validity;
   const bson_t *outline; // describes an update's changes (common/query/update/outline.h); may be NULL
   const bson_t *answer;  // the record for retries, or NULL if none is needed
@@ -23,7 +22,7 @@ struct preparation {
 // Describes how to evaluate a document. The functions get NULL as `before` for a new document. They may yield, so they
 // must not use data that other operations can change.
 struct recipe {
-  // Sets `after`, and also `modified` and `validated` if they matter. It is NULL for a delete.
+  // Sets `after`, and also `modified` if it matters. It is NULL for a delete.
   bool (*make)(void *statement, struct arena *a, const bson_t *before, struct preparation *out, struct error *err);
   const bson_t *(*answer)(void *statement, struct arena *a, const bson_t *before, const bson_t *after);
   void *statement;

@@ -23,7 +23,6 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
   if (spec->len > QUERY_LARGE) work_yields(r->op, s->query.options.budget, NULL, NULL);
   s->update = o ? update_parse(a, u, pipeline, filters, o, err) : NULL;
   work_rests(s->query.options.budget);
-  s->replaces_without_id = s->update && update_is_replacement(s->update) && !doc_has(u, "_id");
   s->change = pipeline ? NULL : u;
   return s->update != NULL;
 }

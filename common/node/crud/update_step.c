@@ -136,8 +136,8 @@ static void add_update(struct batch *b, struct collection *c, const struct exec_
   batch_remember(b, after);
 }
 
-// applyOps can meet a later document whose _id is equal to the operation's but not identical, by collation or by numeric
-// type. Its pipeline therefore runs again without the old _id, and check_same_id() compares the two. The change has no
+// applyOps can meet a later document whose _id is equal to the operation's but not identical because of a
+// collation. Its pipeline therefore runs again without the old _id, and check_same_id() compares the two. The change has no
 // outline, so it is logged as a replacement.
 static bool replace_with_id(const struct update_statement *s, struct arena *a, const bson_t *before,
                             struct preparation *out, struct error *err) {
@@ -169,8 +169,6 @@ static bool make_version(void *statement, struct arena *a, const bson_t *before,
   if (!before)
     return update_upsert_document(s->update, a, s->query.match, s->now_ms, &made, err) &&
            document_for_insert(a, made, &out->after, err);
-  // MongoDB recognizes a replacement as unchanged before the validation only if the replacement includes the _id.
-  out->validated = s->replaces_without_id;
   s->position = -1;
   match_doc_position(s->query.match, before, &s->position);
   if (!update_apply(s->update, a, before, s->position, s->now_ms, false, &out->after, &out->modified, err))
@@ -208,8 +206,6 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
     else
       add_update(b, c, row, to.file, &p, &to.at);
     s->modified++;
-  } else if (p.validated && !document_is_valid(b, &p, err)) {
-    return STEP_FAILED;
   }
   s->matched++;
   if (s->answer) {

@@ -9,9 +9,8 @@
 struct update_statement {
   struct query query;
   struct update *update;
-  bool replaces_without_id; // the update is a replacement that has no _id
-  bool replays;             // the update is a pipeline that applyOps runs (REPLAY_FIELD)
-  const bson_t *change;     // the update as the client wrote it, or NULL if it is a pipeline
+  bool replays;         // the update is a pipeline that applyOps runs (REPLAY_FIELD)
+  const bson_t *change; // the update as the client wrote it, or NULL if it is a pipeline
   bool multi, upsert;
   struct map *done;              // the documents that a multi-document update has already changed
   const struct key_ranges *only; // the ranges to which a multi-document update is restricted; NULL = all

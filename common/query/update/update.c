@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/memory.h"
+#include "common/bson/compare.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
 #include "common/query/update/update_internal.h"
@@ -22,7 +23,8 @@ static bool check_id(const struct update *u, const struct update_run *r, const b
                      "or array descendant.");
   }
   if (!had) return true;
-  // Compare the bytes, because equal values such as 1 and 1.0 are stored differently.
+  // A replacement can have an equal _id of another type, such as 1.0 for 1. Operators must leave the same bytes.
+  if (whole && has && value_compare(&old, &new) == 0) return true;
   bson_t *x = arena_bson(r->arena), *y = arena_bson(r->arena);
   doc_append_value(x, "", &old);
   if (has) doc_append_value(y, "", &new);
@@ -67,13 +69,16 @@ static const bson_t *led_by(struct arena *a, const bson_value_t *id, const bson_
 }
 
 // Completes a document that replaces the old version, by putting its _id first. If it has no _id, it gets the old one.
-static const bson_t *whole(const struct update_run *r, const bson_t *doc) {
+// MongoDB compares the versions before it does that, so a replacement that does not begin with the _id always counts as
+// a change, unless it is empty.
+static const bson_t *whole(struct update_run *r, const bson_t *doc) {
   bson_value_t id;
+  r->rewrote = !bson_empty(doc) && !id_is_first(doc);
   if (id_is_first(doc) || (!doc_value(doc, "_id", &id) && !doc_value(r->doc, "_id", &id))) return doc;
   return led_by(r->arena, &id, doc);
 }
 
-static bool run_pipeline(const struct update *u, const struct update_run *r, const bson_t **out) {
+static bool run_pipeline(const struct update *u, struct update_run *r, const bson_t **out) {
   const bson_t *doc = r->doc;
   u->vars->now_ms = r->now_ms;
   for (size_t i = 0; i < u->n_stages; i++) {
@@ -100,10 +105,10 @@ static bool run(const struct update *u, struct update_run *r, const bson_t **out
 
 bool update_apply(const struct update *u, struct arena *a, const bson_t *doc, int position, int64_t now_ms, bool insert,
                   const bson_t **out, bool *modified, struct error *err) {
-  struct update_run r = {a, doc, position, now_ms, insert, err, u->budget};
+  struct update_run r = {a, doc, position, now_ms, insert, err, u->budget, false};
   *modified = false;
   if (!run(u, &r, out)) return false;
-  *modified = !doc_equal_bytes(doc, *out);
+  *modified = r.rewrote || !doc_equal_bytes(doc, *out);
   if (*out == doc) *out = doc_copy(a, doc);
   return true;
 }
@@ -173,7 +178,7 @@ bool update_upsert_document(const struct update *u, struct arena *a, const struc
                             const bson_t **out, struct error *err) {
   const bson_t *start, *result;
   if (!document_of_filter(u, a, m, &start, err)) return false;
-  struct update_run r = {a, start, -1, now_ms, true, err, u->budget};
+  struct update_run r = {a, start, -1, now_ms, true, err, u->budget, false};
   if (!run(u, &r, &result)) return false;
   *out = with_id(a, result);
   return true;

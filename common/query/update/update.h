@@ -18,9 +18,10 @@ const struct match_options *update_options(struct arena *a, const bson_t *statem
 bool update_is_replacement(const struct update *u);
 
 // Computes the new version of `doc`. `position` comes from match_doc_position(), or it is -1. `now_ms` is the time for
-// $currentDate and $$NOW. `insert` is set for the insert of an upsert, so that $setOnInsert applies. If nothing
-// changes, *modified is false and *out is a copy of `doc`. Fails if the `_id` changes (ImmutableField, 66) or if the
-// result exceeds 16 MiB (Location17419).
+// $currentDate and $$NOW. `insert` is set for the insert of an upsert, so that $setOnInsert applies. *modified says
+// whether MongoDB counts and logs the update, which it does for some that change nothing. If it is false, *out is a copy
+// of `doc`. Fails if the `_id` changes (ImmutableField, 66) or if the result exceeds 16 MiB (Location17419). A
+// replacement or a pipeline may change the type of the `_id`.
 bool update_apply(const struct update *u, struct arena *a, const bson_t *doc, int position, int64_t now_ms, bool insert,
                   const bson_t **out, bool *modified, struct error *err);
 

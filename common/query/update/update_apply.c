@@ -125,6 +125,15 @@ static bool refuse_array_steps(const struct update_node *n, struct update_run *r
 
 // --- arrays ---
 
+static bool apply_to_element(const struct update_node *n, struct update_run *r, const bson_value_t *old,
+                             bson_value_t *out) {
+  if (!apply_node(n, r, old, out)) return false;
+  if (!value_is_missing(out)) return true;
+  *out = value_null(); // a removed element becomes null, so the others keep their indexes
+  r->rewrote = true;
+  return true;
+}
+
 static bool apply_element(const struct update_node *n, const struct element_steps *steps, struct update_run *r,
                           uint32_t i, const bson_value_t *v, bson_value_t *out) {
   size_t count = update_element_speakers(steps, n, r, i, v);
@@ -134,9 +143,7 @@ static bool apply_element(const struct update_node *n, const struct element_step
   }
   if (count == 0) return true;
   const struct update_node *joined = update_tree_merge(r, steps->of, count);
-  if (!joined || !apply_node(joined, r, v, out)) return false;
-  if (value_is_missing(out)) *out = value_null(); // a removed element becomes null, so the others keep their indexes
-  return true;
+  return joined && apply_to_element(joined, r, v, out);
 }
 
 static void append_element(bson_t *out, int64_t i, const bson_value_t *v) {
@@ -221,4 +228,15 @@ static bool apply_node(const struct update_node *n, struct update_run *r, const 
 bool update_apply_tree(const struct update_node *root, struct update_run *r, bson_t *out) {
   bson_value_t whole = value_doc(r->doc);
   return apply_fields(root, r, &whole, out);
+}
+
+bool update_node_rewrites(const struct update_node *n, const struct update_run *r, const bson_value_t *old,
+                          bool is_element) {
+  if (!update_tree_may_rewrite(n, r)) return false;
+  struct update_run trial = *r;
+  struct error ignored;
+  bson_value_t out;
+  trial.err = &ignored;
+  trial.rewrote = false;
+  return (is_element ? apply_to_element : apply_node)(n, &trial, old, &out) && trial.rewrote;
 }

@@ -181,6 +181,7 @@ static bool apply_push(const struct update_leaf *l, struct update_run *r, const 
   if (!value_is_missing(old) && !value_is_array(old)) return not_an_array(l, r, old);
   struct list list = list_of(r->arena, r->budget, old);
   size_t at = list.n;
+  r->rewrote |= l->n_values || (list.n && (l->sort || l->sort_direction));
   if (l->has_position) {
     // A negative position counts from the end. A position beyond either end is clamped.
     int64_t from_end = l->position < 0 ? (int64_t)list.n + l->position : l->position;

@@ -1,4 +1,5 @@
 // Operators on one field: $set, $unset, $inc, $mul, $min, $max, $rename, $setOnInsert, $currentDate, $bit.
+#include <math.h>
 #include <stdckdint.h>
 #include <string.h>
 
@@ -84,7 +85,9 @@ static bool change_number(const struct update_leaf *l, struct update_run *r, con
                           bson_value_t *out) {
   if (!value_is_number(old)) return not_numeric(l, r, old);
   if (!combine(l, r, old, &l->value, multiply, out)) return false;
-  if (out->value_type == old->value_type && value_compare(out, old) == 0) *out = *old;
+  if (out->value_type != old->value_type || value_compare(out, old) != 0) return true;
+  *out = *old;
+  r->rewrote |= isnan(value_double(old));
   return true;
 }
 

@@ -22,6 +22,7 @@ struct update_run {
   bool insert;
   struct error *err;
   struct budget *budget; // may be NULL
+  bool rewrote;          // out: MongoDB counts the document as modified, even if it has stayed the same
 };
 
 // Computes a field's new value from the old one. `old` is missing if the field is absent, and a missing *out removes
@@ -115,6 +116,8 @@ struct update_node *update_tree_merge(const struct update_run *r, struct update_
 bool update_tree_creates(const struct update_node *n, const struct update_run *r);
 // Returns true if a scalar on the path is an error for any leaf below the node.
 bool update_tree_minds(const struct update_node *n, const struct update_run *r);
+// Returns true if a leaf below the node has an operator that can set `rewrote`.
+bool update_tree_may_rewrite(const struct update_node *n, const struct update_run *r);
 bool update_tree_acts(const struct update_node *n, const struct update_run *r);
 
 // The children that select an array's elements by other means than an index. They are listed separately because they
@@ -140,5 +143,8 @@ const char *update_document_id(const struct update_run *r);
 
 // --- application (update_apply.c) ---
 bool update_apply_tree(const struct update_node *root, struct update_run *r, bson_t *out);
+// Returns whether applying the node to `old` sets `rewrote`. `is_element` says that `old` is in an array.
+bool update_node_rewrites(const struct update_node *n, const struct update_run *r, const bson_value_t *old,
+                          bool is_element);
 
 #endif

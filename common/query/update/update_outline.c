@@ -16,7 +16,8 @@ static void outline_child(struct outline_level *l, const struct update_node *chi
                           const char *name, struct versions *v) {
   bson_iter_t before, after;
   bool was = field_find(&v->before, name, &before), is = field_find(&v->after, name, &after);
-  bool same = was && is && elements_equal(&before, &after);
+  bool same = was && is && elements_equal(&before, &after) &&
+              !update_node_rewrites(child, r, bson_iter_value(&before), l->array);
   // The target of a $rename counts as set, even if its value is the same.
   bool renamed = child->leaf && child->leaf->op == &UPDATE_RENAME_TO && update_leaf_is_active(child->leaf, r);
   if (same && !renamed) return;
@@ -61,7 +62,10 @@ static bool outline_elements(struct outline_level *l, const struct update_node *
     size_t speakers = update_element_speakers(&steps, n, r, i, bson_iter_value(&before));
     if (speakers) speaker = steps.of[0];
     meant += speakers;
-    if (elements_equal(&before, &after)) continue;
+    bool same = elements_equal(&before, &after);
+    for (size_t k = 0; same && k < speakers; k++)
+      same = !update_node_rewrites(steps.of[k], r, bson_iter_value(&before), true);
+    if (same) continue;
     old = before;
     new = after;
     changed++;
@@ -124,7 +128,8 @@ static void outline_node(struct outline_level *l, const struct update_node *n, c
 const bson_t *update_outline(const struct update *u, struct arena *a, const bson_t *before, const bson_t *after,
                              int position) {
   if (u->kind == UPDATE_REPLACEMENT) return NULL;
-  if (u->kind == UPDATE_PIPELINE) return outline_of_difference(a, before, after);
+  if (u->kind == UPDATE_PIPELINE)
+    return doc_equal_bytes(before, after) ? NULL : outline_of_difference(a, before, after);
   struct update_run r = {.arena = a, .doc = before, .position = position, .budget = u->budget};
   struct outline_level l;
   struct versions v = {.before.budget = u->budget, .after.budget = u->budget};

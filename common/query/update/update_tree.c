@@ -192,6 +192,15 @@ static bool minds(const struct update_leaf *l, const struct update_run *r) {
   return l->op->path == PATH_STRICT || creates(l, r);
 }
 
+static bool may_rewrite(const struct update_leaf *l, const struct update_run *r) {
+  const char *name = l->op->name;
+  return !strcmp(name, "$push") || !strcmp(name, "$inc") || !strcmp(name, "$mul") || !strcmp(name, "$unset");
+}
+
+bool update_tree_may_rewrite(const struct update_node *n, const struct update_run *r) {
+  return any_leaf(n, r, may_rewrite);
+}
+
 bool update_tree_creates(const struct update_node *n, const struct update_run *r) {
   return any_leaf(n, r, creates);
 }

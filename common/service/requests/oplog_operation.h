@@ -7,7 +7,7 @@
 
 // A member adds this field to the update, convertToCapped and renameCollection commands that it runs for applyOps. They
 // then delete nothing from a capped collection, because the oplog has those deletions, and they can rename a time series
-// collection, as $out does. A pipeline update can then replace an _id by an equal one, such as 1 by 1.0.
+// collection, as $out does. A pipeline update can then replace an _id by one that its collation makes equal.
 #define REPLAY_FIELD "$_replay"
 
 // The create command of an entry with `ui` has that UUID in this field. A member ignores it in a client's command.

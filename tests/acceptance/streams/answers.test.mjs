@@ -12,7 +12,7 @@ const { router, member } = await start({ setParameter: { enableTestCommands: 1, 
 const clients = { router, cfg: await member('cfg'), sh1: await member('sh1'), sh2: await member('sh2') };
 
 for (const [name, scene] of Object.entries(scenes))
-  test(name, quickToo(['descriptions', 'documents', 'images', 'lookups', 'stages', 'transactions'].includes(name)), async () => {
+  test(name, quickToo(['descriptions', 'documents', 'equalVersions', 'evictions', 'images', 'lookups', 'stages', 'transactions'].includes(name)), async () => {
     const recorded = fs.readFileSync(`${import.meta.dirname}/answers/${name}.txt`, 'utf8').trimEnd().split('\n');
     assert.deepEqual(await play(clients, name, scene), recorded);
   });

@@ -44,6 +44,28 @@ export async function descriptions(s) {
   await s.events({ showRawUpdateDescription: true }, { show });
 }
 
+// MongoDB logs some updates that leave the document as it was. A replacement can also change the type of _id.
+export async function equalVersions(s) {
+  const doc = { k: 1, nan: NaN, l: [1, null], m: [{ l: [1] }], o: { l: [1] }, pad: 'x'.repeat(5000) }, cut = { $each: [2], $slice: 1 };
+  const changes = [() => doc, _id => ({ _id, ...doc }), _id => ({ _id: new Double(_id), ...doc }), _id => [{ $set: { _id: new Double(_id) } }],
+    ...[{ $inc: { nan: 1 } }, { $inc: { k: 0 } }, { $unset: { 'l.1': 1 } }, { $push: { 'o.l': cut } }, { $push: { 'm.$[].l': cut } },
+      { $push: { 'o.l': cut }, $set: { z: 1 } }].map(u => () => u)];
+  await s.spread({ k: 1 }, { k: 100 });
+  await s.c.insertMany(changes.map((u, _id) => ({ _id, ...doc })));
+  await s.begin();
+  for (const [_id, u] of changes.entries()) s.say((await s.db.command({ update: 'c', updates: [{ q: { _id, k: 1 }, u: u(_id) }] })).nModified);
+  await s.c.findOneAndReplace({ _id: 0 }, doc);
+  await s.router.withSession(session => session.withTransaction(() => s.c.replaceOne({ _id: 1, k: 1 }, doc, { session })));
+  await s.events({}, { show: e => [type(e), e.documentKey, e.fullDocument?._id ?? e.updateDescription] });
+}
+
+export async function evictions(s) {
+  await s.db.createCollection('c', { capped: true, size: 4096, max: 1, changeStreamPreAndPostImages: { enabled: true } });
+  await s.begin();
+  for (const _id of [1, 2]) await s.c.insertOne({ _id, a: _id });
+  await s.events({ fullDocumentBeforeChange: 'required' });
+}
+
 export async function images(s) {
   await s.c.insertOne({ _id: 1 });
   await s.c.updateOne({}, { $set: { a: 1 } });

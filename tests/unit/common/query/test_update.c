@@ -81,7 +81,7 @@ static void numbers(void **state) {
       {"{'a': 1}", "{'$inc': {'a': {'$numberDecimal': '0.10'}}}", "{'a': {'$numberDecimal': '1.10'}}"},
       {"{'a': 2147483647}", "{'$inc': {'a': 1}}", "{'a': {'$numberLong': '2147483648'}}"},
       {"{'a': 1}", "{'$inc': {'a': 0}}", NULL},
-      {"{'a': {'$numberDouble': 'NaN'}}", "{'$inc': {'a': 1}}", NULL},
+      {"{'a': {'$numberDouble': 'NaN'}}", "{'$inc': {'a': 1}}", "{'a': {'$numberDouble': 'NaN'}}"},
       {"{'a': 3}", "{'$mul': {'a': 4}}", "{'a': 12}"},
       {"{}", "{'$mul': {'a': 4.5}}", "{'a': 0.0}"},
       {"{'a': 2147483647}", "{'$mul': {'a': 2}}", "{'a': {'$numberLong': '4294967294'}}"},
