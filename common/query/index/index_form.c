@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
@@ -55,7 +56,7 @@ const char *index_summary(struct arena *a, const bson_t *pattern) {
   return arena_printf(a, "IXSCAN {%s }", buf_str(&fields));
 }
 
-bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
+static bool read_form(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
   const char *word;
   bson_t *pattern = arena_alloc(a, sizeof *pattern), filter;
   if (!doc_doc(spec, "key", pattern)) pattern = arena_bson(a);
@@ -72,6 +73,15 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
     if (out->partial) out->regex_filter = regex_filter_new(a, spec, out->partial);
   }
   return (!out->type || !out->type->open || out->type->open(a, spec, out, ok ? err : NULL)) && ok;
+}
+
+// The form can outlive the running command, so that command's memory limit must not apply. Otherwise a regular
+// expression would fail to compile, and a partial index would lose its filter.
+bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
+  struct memory_account *account = memory_charge_to(NULL);
+  bool ok = read_form(a, spec, out, err);
+  memory_charge_to(account);
+  return ok;
 }
 
 static bool add_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,

@@ -54,8 +54,10 @@ const struct index_type *index_type_named(const char *word);
 // Returns the plan summary of a scan of the index, such as "IXSCAN { a: 1 }".
 const char *index_summary(struct arena *a, const bson_t *pattern);
 
-// Parses an index specification. Returns false if a part of it is invalid. The form then omits that part and is still
-// usable, so that a member can continue to apply entries that its primary has already checked.
+// Fails if a part of the specification cannot be read, such as a locale that this version of ICU lacks. The form is
+// usable even then, and it lacks only that part. Callers therefore discard the result for a stored index: its
+// specification was checked when the index was created, and a member must keep applying its log. The result depends
+// only on the specification, and not on an interruption or a memory limit.
 bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err);
 
 // Computes the keys of a document. There are none if a partial or sparse index omits it. Fails with one of the codes of

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/query/index/index_form.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/bson/index_keys.h"
 #include "common/node/catalog/ddl.h"
@@ -75,7 +76,7 @@ static void duplicate_names_the_key(const char *pattern, const char *doc, size_t
   assert_true(index_keys_of(a, json(a, pattern), json(a, doc), &keys, &err));
   struct index_form form = {.pattern = json(a, pattern)};
   struct index i = {.name = "i", .key = form.pattern, .form = &form};
-  duplicate_error(&err, a, "d.c", &i, json(a, doc), keys.keys[which]);
+  assert_false(duplicate_error(&err, a, "d.c", &i, json(a, doc), keys.keys[which]));
   assert_int_equal(err.code, ERR_DuplicateKey);
   assert_string_equal(err.message,
                       arena_printf(a, "E11000 duplicate key error collection: d.c index: i dup key: %s", value));
@@ -139,10 +140,32 @@ static void empty_timestamps(void **state) {
   free(n);
 }
 
+static void a_filter_survives_an_exceeded_memory_limit(void **state) {
+  struct arena *a = arena_new();
+  const bson_t *spec = json(a, "{\"key\": {\"a\": 1}, \"partialFilterExpression\": {\"a\": {\"$in\": "
+                               "[{\"$regularExpression\": {\"pattern\": \"^x\", \"options\": \"\"}}]}}}");
+  struct index_form form;
+  memory_command_limit_mb = 1;
+  struct memory_account *account = memory_account_open();
+  memory_charge_to(account);
+  (void)arena_zalloc(a, 2 << 20);
+  bool ok = index_form_read(a, spec, &form, NULL), exceeded = !memory_check(NULL);
+  memory_charge_to(NULL);
+  memory_account_close(account);
+  assert_true(exceeded);
+  assert_true(ok);
+  assert_non_null(form.partial);
+  arena_free(a);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(stored_form), cmocka_unit_test(empty_timestamps),     cmocka_unit_test(refused),
-      cmocka_unit_test(duplicates),  cmocka_unit_test(documents_for_insert),
+      cmocka_unit_test(stored_form),
+      cmocka_unit_test(empty_timestamps),
+      cmocka_unit_test(refused),
+      cmocka_unit_test(duplicates),
+      cmocka_unit_test(documents_for_insert),
+      cmocka_unit_test(a_filter_survives_an_exceeded_memory_limit),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
