@@ -93,16 +93,16 @@ const struct command router_zone_commands[] = {
 
 static bool run_add_shard(struct request *r, bson_t *reply, struct error *err) {
   bool ok = forward_as(r, "_configsvrAddShard", reply, err);
-  struct error ignored;
-  if (ok) shard_registry_reload(r->op, router_of(r)->shards, &ignored);
+  struct error ignored; // The change is stored, and uptime_run() reloads the list again later.
+  if (ok) (void)shard_registry_reload(r->op, router_of(r)->shards, &ignored);
   return ok;
 }
 
 static bool run_remove_shard(struct request *r, bson_t *reply, struct error *err) {
   if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   bool ok = forward_as(r, "_configsvrRemoveShard", reply, err);
-  struct error ignored;
-  if (ok) shard_registry_reload(r->op, router_of(r)->shards, &ignored);
+  struct error ignored; // The change is stored, and uptime_run() reloads the list again later.
+  if (ok) (void)shard_registry_reload(r->op, router_of(r)->shards, &ignored);
   return ok;
 }
 

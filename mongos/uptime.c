@@ -64,6 +64,7 @@ static void uptime_run(struct operation *op, void *arg) {
     if (!config_call(op, rt, "config", uptime_command(rt, op->arena), true, &reply, &err)) {
       log_info("SHARDING", "Failed to report this router's uptime", "error:e", &err);
     }
+    // If one of these loads fails, the router keeps what it has until the next round.
     (void)rt->hooks->load_settings(op, rt, &err);
     router_rw_defaults_load(op, rt);
     cluster_parameters_load(op, rt);

@@ -48,5 +48,6 @@ void background_kill(struct shard *sh, int32_t code) {
 }
 
 void background_wait(struct operation *op, struct shard *sh) {
-  while (sh->background) event_wait(op, &sh->changed, NULL);
+  // The wait cannot fail, because the operation that stops a daemon has no deadline and is never killed.
+  while (sh->background) (void)event_wait(op, &sh->changed, NULL);
 }

@@ -65,7 +65,8 @@ static inline bool budget_check(struct budget *b, struct error *err) {
 }
 
 // Works like qsort(), but is stable and spends from the budget. Sorted input takes one pass. Returns false if it is
-// interrupted, and the elements are then in an arbitrary order.
+// interrupted, and the elements are then in an arbitrary order. The budget keeps failing, so you can discard the result
+// if you or your caller check the budget before using the order.
 bool budget_sort(struct budget *b, void *array, size_t n, size_t size, int (*compare)(const void *a, const void *b),
                  struct error *err);
 // Works like budget_sort(), but passes a context to the comparison, as qsort_r() does.

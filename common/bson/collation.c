@@ -226,6 +226,7 @@ bool collation_parse(struct arena *a, const bson_t *spec, const struct collation
 bool collation_of_index(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err) {
   bson_t collation;
   if (collation_of(a, spec, out, err)) return true;
+  // The call fails in any case, and *out stays NULL if there is no substitute either.
   if (doc_doc(spec, "collation", &collation)) (void)parse(a, &collation, true, out, NULL);
   return false;
 }

@@ -423,6 +423,7 @@ static void begin_retirement(struct operation *op, struct repl *r, int64_t end_m
   standing_update(r);
   if (!r->role.leading) return;
   caught_up_require_all(r);
+  // The member retires even if this wait is interrupted, because it only shortens the failover.
   (void)await_catch_up(op, r, end_ms, NULL);
 }
 

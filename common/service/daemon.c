@@ -237,7 +237,7 @@ static void run_start(struct operation *op, void *arg) {
   write_run_file(p);
   p->started = true;
   if (p->ready_fd >= 0) {
-    (void)!write(p->ready_fd, "r", 1);
+    (void)!write(p->ready_fd, "r", 1); // This fails only if the waiting parent has exited.
     (void)close(p->ready_fd);
   }
 }

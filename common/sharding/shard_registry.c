@@ -191,7 +191,7 @@ bool shard_registry_all(struct operation *op, struct shard_registry *g, bool rel
 
 bool shard_registry_latest(struct operation *op, struct shard_registry *g, struct shard_type **out, size_t *n,
                            struct error *err) {
-  struct error ignored = {0};
+  struct error ignored = {0}; // If the config servers do not answer in time, the cached list is used.
   int64_t deadline_ms = op->deadline_ms;
   op_deadline_in(op, FOLLOW_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
   if (replica_set_primary(g->config)) (void)shard_registry_follow(op, g, &ignored);

@@ -48,6 +48,7 @@ static bool run(struct operation *op, struct config_server *cs, const char *cons
     bool again;
     if (!evaluate(&c, namespaces, n, fn, args, &again, err)) {
       write_abandon(c.write);
+      // The commit fails in either case, but a deposed primary must report that instead of the rejection.
       (void)confirm(op, cs, err);
       return false;
     }

@@ -117,6 +117,7 @@ static void kill_run(struct operation *op, void *arg) {
     struct remote_command cmd = {.db = j->db, .body = j->body, .timeout_ms = KILL_TIMEOUT_MS};
     const bson_t *reply;
     struct error ignored;
+    // If the call fails, the cursor expires on the shard.
     if (!op->killed) (void)remote_call(op, q->rt->remotes, q->host, &cmd, &reply, &ignored);
     free(j->db);
     bson_destroy(j->body);

@@ -335,6 +335,7 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
   if (n == 0) return false;
   struct error first;
   // MongoDB's router looks up each shard again for the field `raw`, so it waits for a second reload.
+  // Only the delay matters, because the calls have their own errors.
   if (has_given_up(op, &calls[0])) (void)shard_list_await(op, rt, &first);
   bool ok = shard_calls_ok(rt, p, calls, n, &first);
   bool single = !placement_sharded(p) && b->flat_if_single;

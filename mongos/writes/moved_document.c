@@ -145,7 +145,7 @@ static bool run_in_transaction(struct request *r, const struct shard_call *refus
   shard_call_run(r, r->op, out, CALL_WRITE);
   if (!out->ok) *err = out->err;
   if (out->ok && doc_has(out->reply, "writeErrors")) { // the caller reports these errors of the statement
-    (void)write_error_first(a, out->reply, err);
+    (void)write_error_first(a, out->reply, err);       // A shard never sends an empty list.
     own_transaction_abort(t, err);
     return true;
   }

@@ -17,7 +17,7 @@ void write_error_parse(struct arena *a, const bson_t *entry, int64_t *index, str
   }
   if (!bson_empty(&extra)) error_extra(err, a, &extra);
   bson_destroy(&extra);
-  moved_refuse(err);
+  (void)moved_refuse(err);
 }
 
 bool write_error_first(struct arena *a, const bson_t *reply, struct error *err) {

@@ -221,7 +221,7 @@ static void recover(struct operation *op, void *shard) {
     bool ok = migration_recover_received(op, sh, &err) && finish_round(op, sh, NULL, &left, &err);
     if (!ok) {
       log_warn("MIGRATE", "Failed to recover migrations; retrying", "error:e", &err);
-      op_sleep(op, RETRY_MS, &err);
+      (void)op_sleep(op, RETRY_MS, &err);
       left = 1;
     }
     if (m->recover_again) left = 1;

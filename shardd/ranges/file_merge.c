@@ -73,7 +73,7 @@ static struct collection *collection_of(const struct file_merge *m, struct error
   const struct range_file *target = !why && m->target ? collection_file(c, m->target) : NULL;
   if (!why && m->target && (!target || target->state != FILE_STAGED)) why = "the staged file is gone";
   if (!why) return c;
-  give_up(err, why);
+  (void)give_up(err, why);
   return NULL;
 }
 

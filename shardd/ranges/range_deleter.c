@@ -362,11 +362,11 @@ void range_deleter_run(struct operation *op, void *deleter) {
     map_each(d->tasks, pick_ready, &p);
     bool timed_out = false;
     if (!p.task) {
-      event_wait_for(op, &d->changed, p.wait_ms, &timed_out, &err);
+      (void)event_wait_for(op, &d->changed, p.wait_ms, &timed_out, &err);
     } else if (!work_on(op, d, p.task, &err)) {
       log_warn("RANGEDEL", "Failed to delete an orphaned range; retrying", "error:e", &err);
       arena_reset(op->arena); // also releases the locks that the failed attempt still holds
-      op_sleep(op, RETRY_MS, &err);
+      (void)op_sleep(op, RETRY_MS, &err);
     }
     arena_reset(op->arena);
     err = (struct error){0};

@@ -77,7 +77,7 @@ static enum step delete_document(struct receiver *rx, struct collection *c, cons
 static enum step claim_keys(struct receiver *rx, struct collection *c, const bson_t *doc, const struct existing *old,
                             struct error *err) {
   if (old->foreign) {
-    duplicate_error(err, rx->op->arena, c->ns, c->indexes[0], doc, old->key);
+    (void)duplicate_error(err, rx->op->arena, c->ns, c->indexes[0], doc, old->key);
     return STEP_FAILED;
   }
   for (size_t n = 1; n < c->n_indexes; n++) {
@@ -89,7 +89,7 @@ static enum step claim_keys(struct receiver *rx, struct collection *c, const bso
       int64_t rid;
       if (!write_lock_unique(rx->w, c, i->id, keys.keys[k])) return STEP_WAIT;
       if (!store_find_unique(c, i, keys.keys[k], &file, &rid) || (old->own && rid == old->rid)) continue;
-      duplicate_error(err, rx->op->arena, c->ns, i, doc, keys.keys[k]);
+      (void)duplicate_error(err, rx->op->arena, c->ns, i, doc, keys.keys[k]);
       return STEP_FAILED;
     }
   }

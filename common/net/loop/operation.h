@@ -66,6 +66,11 @@ void op_deadline_in(struct operation *op, int64_t ms, int32_t code);
 bool op_check(struct operation *op, struct error *err);
 
 // The following waits fail if the operation is killed or its deadline passes. trace.h says how to name a wait.
+//
+// Such a failure lasts, so every later wait and check reports it too. If bounded work must finish in any case, it can
+// therefore discard the result of a sleep or a yield, and it then loses only the pause. But a failed wait does not yield,
+// so a loop that waits for another fiber must end at the failure, or else it blocks the whole process. A job without a
+// deadline can also reset `killed` before each wait, as those do that wait for their own fibers to end.
 bool op_sleep(struct operation *op, int64_t ms, struct error *err);
 // Lets the other fibers run once. Also fails if the command has exceeded its memory limit.
 bool op_yield(struct operation *op, struct error *err);

@@ -498,6 +498,7 @@ static void restart_at(struct replica_set *s, const char *connection_string) {
   s->current = NULL;
   memset(s->election, 0, sizeof s->election);
   for (struct member *m = s->members; m; m = m->next) member_look(m);
+  // This cannot fail, because watches_any() has parsed the string and compared the name of the set.
   (void)replica_set_seed(s, connection_string, NULL);
 }
 
@@ -520,11 +521,10 @@ struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct re
 
 void replica_sets_reseed(struct map *sets, const char *shard, const char *connection_string) {
   struct replica_set *s = map_gets(sets, shard);
-  struct error ignored;
   if (!s || replica_set_primary(s) || strcmp(s->given, connection_string) != 0) return;
   free(s->current); // The next primary's list then drops the hosts that are no members.
   s->current = NULL;
-  (void)replica_set_seed(s, connection_string, &ignored);
+  (void)replica_set_seed(s, connection_string, NULL); // The set has accepted the same string before.
 }
 
 static void unwatch(void *set) {

@@ -48,6 +48,7 @@ bool collation_append(struct arena *a, const bson_t *holder, bson_t *to, struct 
   return true;
 }
 
+// collation_append() cannot fail here, because the command has passed create_options_check().
 const bson_t *create_options(struct arena *a, const bson_t *command) {
   const bson_t *options;
   if (doc_bool(command, "timeseries", false) && time_series_create_options(a, command, &options, NULL)) return options;

@@ -46,7 +46,7 @@ static bool forget_old(struct node *n, struct arena *a, struct write *w, int64_t
   size_t old = local_find(n, a, DONE_NS, filter, NULL, AT_ONCE, &docs);
   for (size_t i = 0; i < old; i++) {
     bson_value_t id;
-    struct error ignored;
+    struct error ignored; // A row that remains is deleted after the next mark.
     if (doc_value(docs[i], "_id", &id)) (void)local_delete(n, w, DONE_NS, &id, &ignored);
   }
   return old == AT_ONCE;

@@ -23,7 +23,8 @@ bool document_is_owned(struct batch *b, const struct collection *c, const bson_t
   bool same_key = doc_equal_bytes(c->shard_key, chunk_map_key(x->owner_map)->pattern);
   if (same_key ? chunk_map_owned_by(x->owner_map, at, x->shard) : access_owns(x, b->scratch, doc)) return true;
   struct chunk_version received = chunk_version_unsharded(), wanted = chunk_map_shard_version(x->owner_map, x->shard);
-  if (b->r->has_shard_version) chunk_version_parse(&b->r->shard_version, &received, NULL);
+  // The version check has already parsed this version, and it serves only to fill the error.
+  if (b->r->has_shard_version) (void)chunk_version_parse(&b->r->shard_version, &received, NULL);
   return error_stale_config(err, b->scratch, b->ns, &received, &wanted, x->shard,
                             "the document belongs to a chunk of another shard");
 }

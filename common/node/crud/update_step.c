@@ -199,8 +199,6 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
     if (step == STEP_DONE) step = batch_may_act(b, err);
     if (step != STEP_DONE) return step;
     if (!document_is_valid(b, &p, err)) return STEP_FAILED;
-    if (b->retryable && !bson_empty(c->shard_key) && !to.at.key.data)
-      collection_point_of(c, b->scratch, after, &to.at, NULL);
     if (to.elsewhere)
       add_departure(b, c, row, after, p.answer, &to.at);
     else

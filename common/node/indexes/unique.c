@@ -232,7 +232,7 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   if (!taken) return STEP_DONE;
   enum step awaited = await_prepared_owner(b, c, &id, err);
   if (awaited != STEP_DONE) return awaited;
-  duplicate_error(err, b->scratch, c->ns, c->indexes[0], after, key);
+  (void)duplicate_error(err, b->scratch, c->ns, c->indexes[0], after, key);
   return STEP_FAILED;
 }
 
@@ -357,7 +357,7 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
     step = find_owner(b, c, i, new.keys[k], before ? rid : 0, &taken, err);
     if (step != STEP_DONE) return step;
     if (!taken) continue;
-    duplicate_error(err, b->scratch, c->ns, i, after, new.keys[k]);
+    (void)duplicate_error(err, b->scratch, c->ns, i, after, new.keys[k]);
     return STEP_FAILED;
   }
   return STEP_DONE;

@@ -190,11 +190,11 @@ struct transaction *transaction_check_out(struct request *r, struct error *err) 
   // A prepared transaction accepts its decision even if a migration has brought newer records of its session (rule T3).
   bool prepared = t && t->txn_number == r->txn_number && t->state == TRANSACTION_PREPARED;
   if (newest > r->txn_number && !prepared) {
-    reject_as_too_old(r, newest, err);
+    (void)reject_as_too_old(r, newest, err);
     return NULL;
   }
   if (!t || t->txn_number != r->txn_number || !t->arena) {
-    reject_as_not_open(r, t, newest, err);
+    (void)reject_as_not_open(r, t, newest, err);
     return NULL;
   }
   mark_checked_out(t, r);

@@ -71,7 +71,7 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
   struct weight *weights = arena_alloc(a, bson_count_keys(all) * sizeof *weights);
   for (bson_iter_t it = doc_iter(all); bson_iter_next(&it);)
     weights[n++] = (struct weight){bson_iter_key(&it), *bson_iter_value(&it)};
-  (void)budget_sort(NULL, weights, n, sizeof *weights, by_path, NULL);
+  (void)budget_sort(NULL, weights, n, sizeof *weights, by_path, NULL); // It cannot fail without a budget.
   for (size_t i = 1; i < n; i++) {
     if (!by_path(&weights[i - 1], &weights[i])) weights[i] = weights[i - 1]; // the first weight of a path counts
   }

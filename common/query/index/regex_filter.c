@@ -268,7 +268,7 @@ static bool look_from_job(struct budget *b, struct error *err) {
   job->ticks += budget_ticks - job->resumed_at;
   if (job->limit == FILTER_LIMITED && job->ticks >= LIMIT_SECONDS * 1000 / BUDGET_TICK_MS)
     return error_set(err, ERR_Interrupted, "the job has reached its limit");
-  if (!job->stopped.code) (void)budget_look(job->owner, &job->stopped);
+  if (!job->stopped.code) (void)budget_look(job->owner, &job->stopped); // A failure sets job->stopped.
   job->resumed_at = budget_ticks;
   return !job->stopped.code || error_set(err, ERR_Interrupted, "the job was stopped");
 }
@@ -279,6 +279,7 @@ bool filter_job_run(struct filter_job *job, struct budget *b, struct error *err)
   struct budget own = {.left = BUDGET_ROUND, .look = look_from_job, .ctx = job};
   struct match_options options = {.budget = b};
   bson_t filter;
+  // If the locale is missing, the filter must use the same substitute as the index.
   (void)collation_of_index(a, job->spec, &options.collation, NULL);
   (void)doc_doc(job->spec, "partialFilterExpression", &filter);
   const struct match *m = match_parse(a, &filter, &options, err);

@@ -404,7 +404,8 @@ static bool attempt(struct operation *op, struct repl *r, struct error *err) {
 
 static void attempt_failed(struct operation *op, struct repl *r, const struct error *err) {
   struct initial_sync *s = r->sync;
-  // A partial copy would take the space that the next attempt asks for.
+  // A partial copy would take the space that the next attempt asks for. If the removal fails, that attempt repeats
+  // it and reports the error.
   if (s->done_files) (void)in_pool(op, r, run_prepare, &(struct error){0});
   // If the disk has filled up during the copy, the estimate was too low.
   if (s->lacked_bytes && s->done_files)

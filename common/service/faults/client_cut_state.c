@@ -26,6 +26,7 @@ bool client_cut_check(const char *from, struct error *err) {
 
 static void repair(struct operation *op, struct fault_key key) {
   fault_timer_cancel(key);
+  // Only a new cut can fail, and a repair cannot.
   (void)client_cuts_set(client_cut_application(key.from), CLIENTS_CONNECTED, NULL);
   fault_record_field("clientCuts", client_cut_append_state);
   log_warn("NETWORK", "Reconnected clients", "from:s", key.from);

@@ -95,6 +95,7 @@ bool profiled_matches(struct profiled *d, const bson_t *report) {
   d->filter->budget.left = FILTER_WORK;
   bool matches = match_doc(d->filter->match, report);
   // Parse the filter again after a failure, because a matcher that has failed once matches nothing afterwards.
+  // If this command lacks the memory for that, the next command tries again.
   if (!match_ok(d->filter->match, NULL)) (void)profiled_set_filter(d, d->filter->given, &ignored);
   return matches;
 }

@@ -1,6 +1,7 @@
 // See report.h.
 #include "common/service/profiling/report.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -264,10 +265,9 @@ static void record_step(const char *operation, const bson_t *command, int64_t ms
   bson_array_end(step, &frames);
   char *json = bson_as_relaxed_extended_json(step, NULL), *line = string_new("%s\n", json ? json : "");
   int fd = open(steps_record_file(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  if (fd >= 0) {
-    (void)write(fd, line, strlen(line));
-    (void)close(fd);
-  }
+  if (fd < 0 || write(fd, line, strlen(line)) < 0)
+    log_warn("COMMAND", "Failed to record a long step", "file:s error:s", steps_record_file(), strerror(errno));
+  if (fd >= 0) (void)close(fd);
   free(line);
   bson_free(json);
   free((void *)stack);

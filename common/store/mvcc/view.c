@@ -36,7 +36,7 @@ struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct 
   // The history is off during a replay.
   if (!s->history.on) history_begin(&s->history, s->last_ts);
   if (!history_open(&s->history, time, &v->reader)) {
-    too_old(err);
+    (void)too_old(err);
     return NULL;
   }
   v->collections = map_new();

@@ -98,7 +98,7 @@ static enum step seek(struct source *s, struct error *err) {
   struct table *t = &s->file->table;
   if (!file_read(s->file)) {
     if (!s->file->forgotten) return STEP_END;
-    killed(err, scan, "a file");
+    (void)killed(err, scan, "a file");
     return STEP_KILLED;
   }
   if (!scan->indexed) {
@@ -109,7 +109,7 @@ static enum step seek(struct source *s, struct error *err) {
   }
   struct table_index *i = table_index(t, scan->index_id);
   if (!i) {
-    killed(err, scan, "an index");
+    (void)killed(err, scan, "an index");
     return STEP_KILLED;
   }
   struct index_row start;

@@ -106,6 +106,7 @@ static bool read_state(struct operation *op, struct cluster_hold *h, struct erro
     h->at = m;
   }
   for (struct holder *m = h->holders; h->state > HOLD_WAITING && m < h->holders + h->n; m++)
+    // If a release fails, the next call finds that member still waiting and repeats it.
     if (state_of(m->reply) == HOLD_WAITING) (void)send_action(op, m, 1, "release", NULL, &ignored);
   return true;
 }
@@ -183,7 +184,7 @@ static void end_follower(struct loop *l) {
 
 void cluster_hold_follow(struct operation *op, const struct controller *c) {
   struct cluster_hold h;
-  struct error ignored;
+  struct error ignored; // This only announces the state, and the next command on the hold reads it again.
   if (begin(op, c->roster, &h, &ignored)) (void)report_stop(op, c, &h, arena_bson(op->arena), &ignored);
 }
 

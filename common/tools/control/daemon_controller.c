@@ -56,6 +56,7 @@ static bool set_link(struct operation *op, struct roster_daemon *a, struct roste
   struct error ignored;
   if (!set_link_end(op, a, b, state, err)) return false;
   if (set_link_end(op, b, a, state, err)) return true;
+  // The command reports the first error even if it cannot undo this half of the cut.
   if (cut) (void)set_link_end(op, a, b, (struct link_state){.version = state.version + 1}, &ignored);
   return false;
 }

@@ -21,7 +21,7 @@ const bson_t *probe_send(struct operation *op, const struct probe_target *t, con
   // this process was paused itself.
   bool is_late = loop_now_ms(op->loop) - began_ms > t->timeout_ms + LATE_MS;
   if (err.code == ERR_HostUnreachable || err.code == ERR_InterruptedDueToReplStateChange || is_late)
-    (void)t->call(op, t->ctx, t->id, t->is_router, &command, &reply, &err);
+    (void)t->call(op, t->ctx, t->id, t->is_router, &command, &reply, &err); // `reply` and `err` tell the outcome.
   if (!reply)
     *failure = err.code == ERR_NetworkTimeout && !err.unresolved && !has_exited ? "unresponsive" : "unreachable";
   return reply;

@@ -32,7 +32,8 @@ bool step_down_primary(struct operation *op, const struct controller *c, const s
   }
   controller_announce(c, "stepped down", primary, arena_printf(op->arena, "%s stepped down", primary->name));
   c->settle(op, c, primary, (struct disturbance){.since_us = begun_us}, outcome);
-  // The member must be electable for the user's next fault.
+  // The member must be electable for the user's next fault. If this call fails, it becomes electable after
+  // STEP_DOWN_SECONDS.
   (void)daemon_call(op, primary, unfreeze, CALL_MS, NULL, &ignored);
   return true;
 }

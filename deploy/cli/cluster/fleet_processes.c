@@ -39,7 +39,7 @@ enum { POLL_MS = 20 };
   if (m->set->fleet->links) (void)fcntl(m->set->fleet->links_fd, F_SETFD, 0);
   (void)execve(argv[0], (char *const *)argv, environ);
   static const char failed[] = "cannot be executed\n";
-  (void)!write(2, failed, sizeof failed - 1);
+  (void)!write(2, failed, sizeof failed - 1); // The exit code reports the failure even without this text.
   _exit(127);
 }
 
@@ -120,6 +120,8 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
     if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;
     ask_to_end(m, signal);
   }
+  // These waits fail only by their timeout, because the launcher kills its operations only after all daemons have
+  // exited.
   int64_t until = loop_now_ms(op->loop) + MEMBER_STOP_MS;
   while (any_runs(from, to) && loop_now_ms(op->loop) < until)
     (void)event_wait_for(op, &f->ended, POLL_MS, &timed_out, &ignored);

@@ -119,6 +119,7 @@ int folder_lock(const char *path) {
     (void)close(fd);
     return -1;
   }
+  // If this fails, the new line still overwrites the old pid, and readers take only the first number.
   (void)!ftruncate(fd, 0);
   (void)dprintf(fd, "%ld\n", (long)getpid());
   return fd;

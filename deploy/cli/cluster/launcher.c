@@ -271,7 +271,7 @@ static void leave_terminal(struct launcher *l) {
   int log = open("cluster.log", O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0600);
   for (int fd = 1; log >= 0 && fd <= 2; fd++) (void)dup2(log, fd);
   if (log > 2) (void)close(log);
-  (void)!write(l->ready_fd, "r", 1);
+  (void)!write(l->ready_fd, "r", 1); // This fails only if the waiting parent has exited.
   (void)close(l->ready_fd);
   l->ready_fd = -1;
 }

@@ -66,6 +66,7 @@ static bool halt(struct operation *op, struct member *m, int signal, int64_t gra
 static void halt_forwarder(struct operation *op, void *member) {
   struct member *m = member;
   struct error ignored;
+  // The command has already ended, so nobody waits for an error. The launcher reports the halt only if it happens.
   (void)halt(op, m, m->kill_requested ? SIGKILL : SIGSTOP, FORWARDER_MS, &ignored);
   pending_signals--;
 }

@@ -32,7 +32,7 @@ static void correct_external_shards(struct operation *op, struct fleet *f) {
 static void recover(struct operation *op, void *fleet) {
   struct error ignored;
   correct_external_shards(op, fleet);
-  (void)op_in_batches(op, try_again, fleet, &ignored);
+  (void)op_in_batches(op, try_again, fleet, &ignored); // The rounds fail only when the launcher stops.
 }
 
 void recovery_start(struct fleet *f) {

@@ -105,6 +105,7 @@ static bool has_fault(const bson_t *member) {
 }
 
 // If `target` is NULL, the repair applies to all daemons. The other commands accept and ignore a duration of 0.
+// A failure is ignored, because the caller sends every kind of repair, also for faults that do not exist.
 static void send_repair(const struct test_cluster *c, const char *command, const char *target) {
   struct error ignored;
   const bson_t *reply;

@@ -172,6 +172,7 @@ static bool launcher_round(struct operation *op, void *set, bool *more, struct e
 
 static void follow(struct operation *op, size_t branch, void *set) {
   struct error ignored;
+  // The rounds fail only if the operation is killed, which is how they are stopped.
   (void)op_in_batches(op, branch ? launcher_round : members_round, set, &ignored);
 }
 

@@ -299,6 +299,7 @@ int command_watch(const char *name, struct command_line *line) {
   int code = game_day_prepare(&w->game_day, line);
   if (code) return code;
   if (!feed_locate(&w->feed, line, &err)) {
+    // If a daemon is still starting, that replaces the error, because it is the better explanation.
     (void)check_daemon_has_started(line, &err);
     return print_error(&err);
   }

@@ -291,6 +291,7 @@ static void explain_missed_faults(struct operation *op, struct chaos *c) {
 void chaos_settle(struct operation *op, struct router *rt) {
   struct chaos *c = rt->chaos;
   follow_settings(c);
+  // A fault that takes longer must not hold up the report, which has only what has happened so far.
   (void)fault_await(&c->faults, op, MIGRATION_WAIT_MS, NULL);
   explain_missed_faults(op, c);
   c->injector->history.errors += aborted_settle(&c->injector->aborted, op->loop, !c->injector->kinds);

@@ -125,6 +125,7 @@ bool inject_failover(struct operation *op, struct router *rt, struct replica_set
   struct error news;
   error_set(&news, ERR_NotWritablePrimary, "the primary has stepped down");
   replica_set_report(set, host, &news);
+  // The fault has happened even if the wait for a new primary fails.
   (void)replica_set_select(op, set, READ_PRIMARY, NULL, &host, &news);
   return true;
 }

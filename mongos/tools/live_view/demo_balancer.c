@@ -233,7 +233,7 @@ static bool run(struct operation *op, struct view *v, const char *collection, le
   struct error ignored;
   if (!check_shards(op, &l, err) || !check_balancer(op, &l, err) || !read_settings(op, &l, err)) return false;
   if (create(op, &l, err) && play(op, &l, err)) return true;
-  (void)drop(op, &l, &ignored);
+  (void)drop(op, &l, &ignored); // The user needs the first error, and the next run drops the collection again.
   return false;
 }
 

@@ -136,6 +136,7 @@ bool demo_secondary(struct operation *op, struct view *v, const char *shard, int
   if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   if (!find_members(op, &t, err) || !check_no_faults(op->arena, &t, err)) return false;
   bool ok = play(op, &t, err);
+  // These steps only shorten the recovery, because the faults end by their own timers.
   (void)inject(op, &t, "continue", t.primary, 0, &ignored);
   // The next demonstration needs a picture that shows the repairs.
   if (await_secondary(op, &t, t.running, &ignored) && op_sleep(op, 5L * POLL_MS, &ignored))

@@ -67,6 +67,7 @@ static void steer(struct operation *op, struct walker *w) {
     } else if (v->walk_request == WALK_NEXT) {
       v->walk_request = WALK_STAY;
       tell_step(w, "");
+      // If this fails, the next round shows the same step again.
       (void)demo_command(op, v, "admin", NULL, &err, "{'shardletRelease':1,'next':true}");
     } else if (demo_command(op, v, "admin", &reply, &err, "{'shardletHold':1}")) {
       tell_step(w, strcmp(doc_str(reply, "state", ""), "held") ? "" : doc_str(reply, "step", ""));

@@ -231,7 +231,7 @@ static void publish_states(struct operation *op, struct peers *peers, int64_t se
   struct observer *o = &peers->view->survey->observer;
   struct bson_array rows = {.bson = arena_bson(op->arena)};
   bson_t *own = arena_bson(op->arena), *event = arena_bson(op->arena);
-  struct error ignored;
+  struct error ignored; // After a failure, this round shows no faults for the router itself.
   (void)dispatch_local(rt->dispatcher, op, "admin", faults_request(op->arena, &peers->own), own, &ignored);
   probe_times_note(&peers->own, o, rt->host_port, own, sent_us);
   add_state(op->arena, &rows, rt->host_port, role_of(own), own, &peers->own);

@@ -65,6 +65,7 @@ static bool requests_round(struct operation *op, void *server, bool *more, struc
 // A member that does not answer can hold up the second branch.
 static void serve_page(struct operation *op, size_t branch, void *server) {
   struct error ignored;
+  // The rounds fail only if the last page has closed or the operation is killed, which is how they end.
   (void)op_in_batches(op, branch ? requests_round : tick_round, server, &ignored);
   op_end_siblings(op);
 }

@@ -47,6 +47,7 @@ void game_day_run(struct operation *op, struct game_day *g, struct feed *f) {
   struct request_reader reader = request_reader_of(&fetcher, f);
   int64_t end_ms = INT64_MAX;
   reader.cursors = evidence_new_map(f->evidence);
+  // The sleep cannot fail, because a signal interrupts the command and does not kill this operation.
   for (bool is_last = false; !is_last; (void)op_sleep(op, is_last ? 0 : POLL_MS, NULL)) {
     is_last = clock_mono_ms() >= end_ms || (g->is_interrupted && !g->child.supervisor);
     arena_reset(op->arena);

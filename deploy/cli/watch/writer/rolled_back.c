@@ -119,6 +119,7 @@ void rolled_back_search(struct operation *op, struct watch_writer *w, struct rol
                      .until_ms = clock_mono_ms() + VERIFY_MS};
   struct error ignored;
   result->obstacle = "These writes are missing, and the search in the rollback files was interrupted.";
+  // A failure leaves an obstacle in the result, so the missing writes then count as unverified.
   (void)op_in_batches(op, ask_all, &s, &ignored);
   connections_close(&s.connections);
   if (s.holder_names.n) result->holders = list_text(f->arena, s.holder_names.bson);

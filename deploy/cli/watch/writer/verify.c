@@ -109,6 +109,7 @@ static bool verify_batch(struct operation *op, void *ctx, bool *more, struct err
 
 static void verify_shard(struct operation *op, size_t i, void *ctx) {
   struct shard_check *c = &((struct verification *)ctx)->checks[i];
+  // After a failure, the remaining writes still count in c->unverified, and c->err has the cause.
   (void)op_in_batches(op, verify_batch, c, &c->err);
 }
 

@@ -42,6 +42,7 @@ static void run_task(struct operation *op, size_t task, void *ctx) {
     op_end_siblings(op);
   } else {
     struct error ignored;
+    // The rounds fail only if the operation is killed, which is how they are stopped.
     (void)op_in_batches(op, task == TASK_PLACE ? place_round : refresh_round, w, &ignored);
   }
 }
