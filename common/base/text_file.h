@@ -22,7 +22,7 @@ char *text_file_read(struct arena *a, const char *path, enum text_kind kind, str
 char *text_from_bytes(struct arena *a, const char *name, const char *bytes, size_t len, enum text_kind kind,
                       struct error *err);
 // Reads the bytes of a file into the arena and adds a zero byte. Returns NULL and sets errno if that fails.
-const char *file_contents(struct arena *a, const char *path, size_t *len);
+[[nodiscard]] const char *file_contents(struct arena *a, const char *path, size_t *len);
 
 // --- for files that are read in pieces ---
 

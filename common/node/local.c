@@ -252,6 +252,7 @@ bool local_lock(struct operation *op, struct node *n, struct write *w, const cha
 static void lock_new_id(struct write *w, const struct creating *k, const bson_value_t *id) {
   struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
   key_append(&b, id, false);
+  // This cannot be refused, because no other write knows the collection yet.
   (void)write_lock_unique(w, &k->shape, 0, (struct key){b.data, b.len});
 }
 

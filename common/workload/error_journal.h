@@ -56,10 +56,10 @@ struct error_journal {
 };
 
 // Opens the journal in a run's directory. Returns false and sets errno if that fails.
-bool error_journal_open(struct error_journal *j, const char *run, bool create);
+[[nodiscard]] bool error_journal_open(struct error_journal *j, const char *run, bool create);
 void error_journal_close(struct error_journal *j);
 // Appends a line. Returns false if it cannot be written.
-bool error_journal_append(const struct error_journal *j, const bson_t *entry);
+[[nodiscard]] bool error_journal_append(const struct error_journal *j, const bson_t *entry);
 // Calls `take` for each new line, including the caller's own lines. Skips malformed lines. `entry` is valid only during
 // the call.
 void error_journal_read(struct error_journal *j, void (*take)(void *ctx, const bson_t *entry), void *ctx);

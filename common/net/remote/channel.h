@@ -67,7 +67,7 @@ void channel_fail(struct channel *c, int32_t code, const char *text);
 // Sends bytes. If they cannot all be written at once, the channel takes over the buffer and leaves *bytes empty.
 // Otherwise *bytes is unchanged. Returns false if the channel has failed, and *sent then says whether any byte has
 // reached the socket.
-bool channel_send(struct channel *c, struct buf *bytes, bool *sent);
+[[nodiscard]] bool channel_send(struct channel *c, struct buf *bytes, bool *sent);
 size_t channel_backlog(const struct channel *c);
 // Waits for one whole message other than a notice. The message then belongs to the caller.
 bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message, struct error *err);

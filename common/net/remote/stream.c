@@ -95,6 +95,7 @@ static void open_stream(struct operation *op, void *arg) {
   s->on_open(s->ctx);
   if (s->ending) return; // the owner has refused the other side, which must not get the waiting bytes
   bool sent;
+  // A failed send sets fail_code, which is checked below.
   if (s->unsent.len) (void)channel_send(s->channel, &s->unsent, &sent);
   buf_free(&s->unsent);
   s->channel->ignores_input = true;
@@ -129,7 +130,7 @@ void stream_send(struct stream *s, const void *data, size_t len) {
   struct buf bytes = {0};
   bool sent;
   buf_add(&bytes, data, len);
-  (void)channel_send(s->channel, &bytes, &sent);
+  (void)channel_send(s->channel, &bytes, &sent); // A failure ends the stream through on_failed().
   buf_free(&bytes);
 }
 

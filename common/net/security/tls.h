@@ -44,10 +44,11 @@ void tls_session_free(struct tls_session *s); // NULL is allowed
 // Processes bytes from the network. Appends the decrypted data to *plain, and any bytes that must be sent in response
 // to *wire, even after a failure. Returns NULL while the session continues. Otherwise returns the reason for its end,
 // which is "" if the peer has closed it.
-const char *tls_receive(struct tls_session *s, const uint8_t *data, size_t len, struct buf *plain, struct buf *wire);
+[[nodiscard]] const char *tls_receive(struct tls_session *s, const uint8_t *data, size_t len, struct buf *plain,
+                                      struct buf *wire);
 bool tls_established(const struct tls_session *s);
 // Appends the encrypted form of *plain to *wire. false: the session is over.
-bool tls_send(struct tls_session *s, const struct buf *plain, struct buf *wire);
+[[nodiscard]] bool tls_send(struct tls_session *s, const struct buf *plain, struct buf *wire);
 // Returns the subject of the peer's certificate in the format of RFC 2253, or NULL if it has presented no valid one.
 const char *tls_peer_subject(const struct tls_session *s, struct arena *a);
 // Returns the name under which the client of an accepted session can verify this server. That is the name in its

@@ -65,7 +65,7 @@ bool edit_revokes(const struct edit *e); // Returns true if the command's name s
 // These functions copy the command's roles or restrictions into e->fields, if it has them. The roles are granted to
 // `holder` or revoked from it. If `holder` is NULL, they become the complete list. *named receives the roles that the
 // command names. Fails with RoleNotFound if one does not exist.
-bool edit_take_roles(struct edit *e, const bson_t *holder, struct names *named);
-bool edit_take_restrictions(struct edit *e);
+[[nodiscard]] bool edit_take_roles(struct edit *e, const bson_t *holder, struct names *named);
+[[nodiscard]] bool edit_take_restrictions(struct edit *e);
 
 #endif

@@ -7,6 +7,6 @@
 
 // Replaces the evaluation function of a parsed $or if a search is worthwhile. Results and errors remain the same.
 // Fails and yields only through the parser's budget.
-bool expr_prepare_lookup(struct expr_parser *p, struct expression *e);
+[[nodiscard]] bool expr_prepare_lookup(struct expr_parser *p, struct expression *e);
 
 #endif

@@ -6,6 +6,6 @@
 
 // Rewrites a completely parsed expression, whose variables have the slots from `first_slot` on. Results and errors remain
 // the same. Fails and yields only through the parser's budget.
-bool expr_keep_invariants(struct expr_parser *p, struct expression *root, size_t first_slot);
+[[nodiscard]] bool expr_keep_invariants(struct expr_parser *p, struct expression *root, size_t first_slot);
 
 #endif

@@ -17,6 +17,6 @@
 // through localtime_r().
 //
 // Returns 0, or an errno if the filter could not be installed. The thread is not confined in that case.
-int sandbox_enter(void);
+[[nodiscard]] int sandbox_enter(void);
 
 #endif

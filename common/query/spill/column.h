@@ -19,8 +19,9 @@ bool columns_ok(const struct columns *all, struct error *err);
 struct column *column_new(struct columns *all);
 size_t column_length(const struct column *c);
 // Appends a copy of `v`, which may be missing. It must not point into the column.
-bool column_add(struct column *c, bson_value_t v);
-bool column_repeat(struct column *c); // Appends the last value again, using almost no space.
+[[nodiscard]] bool column_add(struct column *c, bson_value_t v);
+// Appends the last value again, using almost no space.
+[[nodiscard]] bool column_repeat(struct column *c);
 // A result stays valid during the next two reads of this column, unless a value is added to the column.
 bson_value_t column_at(struct column *c, size_t i);
 const bson_t *column_doc(struct column *c, size_t i, bson_t *view);

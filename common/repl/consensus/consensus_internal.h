@@ -85,8 +85,9 @@ struct consensus {
 // consensus.c
 void *consensus_token(void); // Returns one byte that libraft may free in place of data that this module owns.
 void consensus_set_now(struct consensus *c, uint64_t now);
-int consensus_step(struct consensus *c,
-                   struct raft_event *e); // Returns libraft's code, and carries out all updates on success.
+[[nodiscard]] int
+consensus_step(struct consensus *c,
+               struct raft_event *e); // Returns libraft's code, and carries out all updates on success.
 void consensus_step_or_die(struct consensus *c, struct raft_event *e); // Ends the process if the step fails.
 void consensus_decode_configuration(const struct entry *e, struct raft_configuration *out);
 

@@ -10,7 +10,7 @@
 bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed, struct error *err);
 // Like write_lock_session(), but ignores the lock of an earlier txnNumber whose command has given up after its wtimeout.
 // Drivers reuse such a session at once. The log keeps the two writes in order. Does not yield.
-bool write_lock_retryable(struct write *w, const uint8_t lsid[16], int64_t txn_number);
+[[nodiscard]] bool write_lock_retryable(struct write *w, const uint8_t lsid[16], int64_t txn_number);
 
 // Returns the index of the first entry for which this primary awaits other members, or 0. Does not yield.
 uint64_t repl_first_uncommitted(const struct repl *r);

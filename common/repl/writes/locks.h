@@ -51,8 +51,8 @@ void lock_table_free(struct lock_table *t);
 // Takes a lock. Returns true if the owner gets it or already has it, and false if another owner holds it. Sets *lock in
 // both cases. A refused exclusive request for a namespace blocks new shared requests until it succeeds or lock_forget()
 // is called.
-bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, const void *key, size_t len,
-               enum lock_mode mode, struct lock **lock);
+[[nodiscard]] bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, const void *key,
+                             size_t len, enum lock_mode mode, struct lock **lock);
 void lock_release_all(struct lock_table *t, struct lock_owner *o); // Also wakes the waiters.
 void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
 // Prepares `to` to continue the write of `from`, whose entry is full. The holds from `from->mark` on move to `to`. Of the

@@ -84,9 +84,9 @@ bool proposals_resume(struct proposals *ps);
 
 // Sends or defers `doc` as the proposal's entry. Returns false if Raft refuses it. In that case no part of it is ever
 // written, and its locks are released.
-bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts);
+[[nodiscard]] bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts);
 // Like proposal_send(), but takes a reference to an existing entry instead of copying a document.
-bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts);
+[[nodiscard]] bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts);
 // Completes the proposals up to `index`, frees their locks and wakes their writers. `term` is the term of the applied
 // entry at `index`. A proposal of another term is lost, because another leader's entry may have replaced it.
 void proposals_applied(struct proposals *ps, uint64_t index, uint64_t term);

@@ -40,7 +40,7 @@ size_t write_lock_bytes(const struct write *w); // Returns the approximate memor
 // write_save() serializes a held write as {ns: [namespaces], locks, c: changes, starts}. A later primary passes it to
 // write_restore() before any other write runs. That function takes the same locks, and returns false if one is held.
 void write_save(const struct write *w, bson_t *out);
-bool write_restore(struct write *w, const bson_t *saved);
+[[nodiscard]] bool write_restore(struct write *w, const bson_t *saved);
 // If the write has parts, write_save() stores only `ns`, and write_save_parts() passes the rest to fn as a series of
 // documents {locks} and {c}. fn may yield. If it returns false, so does write_save_parts(). To restore the write, call
 // write_restore() and write_end_part() for each document in order.
@@ -58,11 +58,12 @@ uint64_t write_entry(struct write *w);
 // that statement's changes cannot be read before they are applied, except through own_view.h. Call write_wait() in both
 // cases. All statements of a write share the session lock and a shared namespace lock. A statement ends with
 // write_changes().
-bool write_lock_document(struct write *w, const struct collection *c, int64_t rid);
-bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key);
-bool write_lock_session(struct write *w, const uint8_t lsid[16]);
-bool write_lock_namespace(struct write *w, const char *ns, bool exclusive);
-bool write_lock_name(struct write *w, const char *name); // Locks any other name, such as "config.chunks/<uuid>".
+[[nodiscard]] bool write_lock_document(struct write *w, const struct collection *c, int64_t rid);
+[[nodiscard]] bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key);
+[[nodiscard]] bool write_lock_session(struct write *w, const uint8_t lsid[16]);
+[[nodiscard]] bool write_lock_namespace(struct write *w, const char *ns, bool exclusive);
+[[nodiscard]] bool write_lock_name(struct write *w,
+                                   const char *name); // Locks any other name, such as "config.chunks/<uuid>".
 // Repeats write_lock_namespace() and write_wait() until the write has the lock. It must be the statement's first lock,
 // because a wait releases the locks that have no change yet.
 bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive, struct error *err);

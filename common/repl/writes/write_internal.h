@@ -36,7 +36,8 @@ struct write {
 };
 
 // Takes a lock for the open proposal. Returns false if the lock is held or the write has failed. Does not yield.
-bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode);
+[[nodiscard]] bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size_t len,
+                                   enum lock_mode mode);
 // Gives up the lock that was last refused, so that write_wait() does not wait for it. Does not yield.
 void write_forget_refused(struct write *w);
 

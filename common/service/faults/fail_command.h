@@ -11,7 +11,7 @@
 bool fail_command_before(struct request *r, struct error *err);
 // Applies the fail points after a command has succeeded, and may add a writeConcernError to the reply. Returns false if
 // the connection was closed, in which case no reply must be sent.
-bool fail_command_after(struct request *r, bson_t *reply);
+[[nodiscard]] bool fail_command_after(struct request *r, bson_t *reply);
 // Appends `failCommand: {commands: [names] or all: true}` if that fail point is on. The document also has the fields
 // appName, namespace, errorCode, closeConnection, blockTimeMS and activationProbability if they are set.
 void fail_command_append_state(bson_t *reply);

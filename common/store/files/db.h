@@ -137,7 +137,7 @@ bool db_open(struct db *d, bool create, struct error *err);
 // Opens a new database in memory and reserves the descriptors for its file. The caller must call db_write() next. The
 // first commit creates the file and replaces the connection, so only the owner may hold statements at that time.
 // Returns false if the process has too few descriptors.
-bool db_open_in_memory(struct db *d, struct memory_pool *pool);
+[[nodiscard]] bool db_open_in_memory(struct db *d, struct memory_pool *pool);
 // Commits and closes. Without `checkpoint`, the WAL stays beside the file.
 void db_close(struct db *d, bool checkpoint);
 void db_discard(struct db *d); // Closes a database that is no longer needed, and discards its open transaction.
@@ -205,7 +205,7 @@ const char *db_advice(int code); // Returns what a user can do about an error co
 // Returns true if the process has too few descriptors left to open a database.
 bool file_no_descriptors(void);
 // Opens the WAL of a database for reading, on any thread. Returns the descriptor, which the caller closes, or -1.
-int file_open_wal(const char *path);
+[[nodiscard]] int file_open_wal(const char *path);
 // Syncs a file that is not a database, such as a WAL or a directory. Ignores a missing file, and ends the process after
 // any other error.
 void file_sync(const char *path);

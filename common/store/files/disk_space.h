@@ -13,7 +13,7 @@
 // at most 1 MiB for each, so that every threshold of free space also applies to inodes.
 uint64_t room_left(const char *path);
 // Repeats attempt(arg) until it returns 0 or fails for another reason than a full disk. Returns its last result.
-int room_await(const char *path, int (*attempt)(void *arg), void *arg);
+[[nodiscard]] int room_await(const char *path, int (*attempt)(void *arg), void *arg);
 
 // maintenance.c implements the following functions.
 struct store;

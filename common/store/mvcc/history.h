@@ -68,7 +68,7 @@ size_t history_index_limit(void); // Returns the limit of `index_bytes`.
 struct history_place history_place_after(const struct history *h, uint64_t ts);
 // Opens a reader of all changes after `ts`, or of all future changes if `ts` is 0. Returns false if the history no
 // longer reaches back to `ts`.
-bool history_open(struct history *h, uint64_t ts, struct history_reader *r);
+[[nodiscard]] bool history_open(struct history *h, uint64_t ts, struct history_reader *r);
 void history_close(struct history *h, struct history_reader *r); // It is safe to close a reader twice.
 // Returns the next record, or NULL at the end. A record stays valid while its time is later than `since`.
 const struct old_version *history_next(const struct history *h, struct history_place *at);

@@ -120,5 +120,6 @@ void daemon_command_write(struct arena *a, const struct member *m, const char *c
     for (const char *c = *word; *c; c++) buf_printf(&text, *c == '\'' ? "'\\'%c" : "%c", *c);
     buf_printf(&text, "' ");
   }
+  // The file serves only to start the daemon by hand, and a cluster must start on a full disk too.
   (void)file_replace(arena_printf(a, "%s.command", m->name), text.data, text.len, false);
 }

@@ -22,6 +22,7 @@ static const char *marker_path(const struct fleet *f) {
 
 void diagnostics_begin(const struct fleet *f) {
   const char *path = marker_path(f);
+  // Diagnostics must not keep a cluster from starting, so a missing marker is accepted.
   if (path) (void)file_replace(path, f->settings.data, strlen(f->settings.data), false);
 }
 

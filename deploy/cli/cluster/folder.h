@@ -13,7 +13,7 @@
 bool folder_make(const char *path); // with those above it
 // Replaces a file by renaming, so that a full disk or a crash leaves its old or its new content. Only the owner can read
 // it. If `durable` is false, a power cut can still leave it empty. Returns false and sets errno if that fails.
-bool file_replace(const char *path, const void *data, size_t len, bool durable);
+[[nodiscard]] bool file_replace(const char *path, const void *data, size_t len, bool durable);
 // Gives a file of settings this content, or deletes it if the text is empty. Writes nothing if the file is unchanged,
 // because a cluster must start on a full disk too.
 bool settings_file_update(struct arena *a, const char *path, const struct buf *text, struct error *err);
@@ -24,7 +24,7 @@ void folder_remove(const char *path);
 const char *folder_temporary(struct arena *a, struct error *err);
 
 // Takes the folder and writes our pid into it; -1: another launcher has it. Held while the descriptor is open.
-int folder_lock(const char *path);
+[[nodiscard]] int folder_lock(const char *path);
 bool folder_in_use(const char *path);                    // by a launcher that lives
 long folder_launcher(struct arena *a, const char *path); // its pid; 0 = none is written there
 // The folder in which a process works that is a launcher; NULL: it is none, or not ours to see.

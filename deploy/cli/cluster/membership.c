@@ -148,6 +148,7 @@ void membership_load_shards(struct fleet *f) {
 void membership_mark_shard(struct set *set, bool removed) {
   static const char text[] = "This shard was removed from the cluster, so 'shardlet up' does not start it.\n";
   if (set->removed == removed) return;
+  // If the marker cannot be written, the next start runs the shard again, and membership_follow_shards() then marks it.
   set->removed = removed;
   if (removed)
     (void)file_replace(marker_of(set), text, sizeof text - 1, false);

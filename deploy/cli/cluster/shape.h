@@ -21,7 +21,7 @@ bool shape_read(struct arena *a, const char *folder, struct cluster_shape *shape
 bool shape_infer(struct arena *a, const char *folder, struct cluster_shape *shape);
 // Stores the shape in the working directory, as file_replace() does. Writes nothing if it is unchanged, because a cluster
 // must start on a full disk too.
-bool shape_write(const struct cluster_shape *shape, bool durable);
+[[nodiscard]] bool shape_write(const struct cluster_shape *shape, bool durable);
 // Checks that a plain set can have this name, which also names its files and its targets. Fails with BadValue.
 bool shape_check_set_name(const char *name, struct error *err);
 

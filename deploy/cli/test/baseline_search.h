@@ -17,6 +17,6 @@ void baseline_search_add(struct baseline_search *s, const bson_t *report, int ex
 void baseline_search_adopt(struct baseline_search *s, const bson_t *report, int exit_code, int runs);
 const struct baseline *baseline_search_result(const struct baseline_search *s);
 // Writes the file and prints the outcome. Returns false if the baseline is incomplete or cannot be written.
-bool baseline_search_save(const struct baseline_search *s, const struct output_file *file);
+[[nodiscard]] bool baseline_search_save(const struct baseline_search *s, const struct output_file *file);
 
 #endif

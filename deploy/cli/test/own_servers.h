@@ -12,7 +12,7 @@
 
 // Creates the link in the run's directory, and names it in the environment of this process. Returns false and sets errno
 // if that fails. `configure` is NULL for a plain set without a report.
-bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run);
+[[nodiscard]] bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run);
 
 // Acts as mongod until a signal arrives, and returns the exit code. argv[0] is the link.
 int own_server_main(struct arena *a, int argc, char **argv);

@@ -22,8 +22,8 @@ bool publish_stream(struct arena *a, const struct output_file *file, print_fn pr
 // Checks before a run that the file of --saveKeys can be updated.
 bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);
 // Publishes the reply of shardletReport. Returns 1 if it fails the run or a file cannot be written, otherwise 0.
-int publish_report(struct arena *a, const bson_t *reply, const struct report_settings *s,
-                   enum report_printing printing);
+[[nodiscard]] int publish_report(struct arena *a, const bson_t *reply, const struct report_settings *s,
+                                 enum report_printing printing);
 // Prints only the possible causes of a failed command, on standard error. Prints nothing if there are none.
 void publish_causes(struct arena *a, const bson_t *reply, const struct report_settings *s);
 

@@ -20,7 +20,7 @@ struct test_cluster {
 };
 
 // Returns 0 if the cluster is ready, and otherwise an exit code. Calls child_catch_signals().
-int test_cluster_start(struct test_cluster *c);
+[[nodiscard]] int test_cluster_start(struct test_cluster *c);
 // Returns the launcher's reply to "status", or an empty document after an error.
 const bson_t *test_cluster_status(const struct test_cluster *c);
 // Ends the injected faults, because the report would wait for them. Does nothing if `status` shows no fault. Ignores

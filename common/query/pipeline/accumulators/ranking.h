@@ -30,6 +30,6 @@ void ranking_values(struct ranking *r, struct budget *b, bson_t *array);
 void ranking_save(struct ranking *r, struct budget *b, bson_t *array);
 // If the budget ends one of these functions, its result is incomplete, so check the budget afterwards.
 // Returns false if the array is malformed.
-bool ranking_merge(struct ranking *r, struct budget *b, const bson_value_t *array);
+[[nodiscard]] bool ranking_merge(struct ranking *r, struct budget *b, const bson_value_t *array);
 
 #endif

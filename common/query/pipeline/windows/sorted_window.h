@@ -17,7 +17,7 @@ struct sorted_window *sorted_window_new(struct arena *a, const struct window_row
 
 // Moves the window forward. It may yield. Returns false if the keys need too much memory, if a sort key is invalid, or if
 // the work was interrupted. The caller must then read whole windows instead, which also reports any error.
-bool sorted_window_move(struct sorted_window *s, struct window_range w);
+[[nodiscard]] bool sorted_window_move(struct sorted_window *s, struct window_range w);
 
 // Sets *out to the result of $median or $percentile, which lives in `scratch`. Returns false for other accumulators. It may
 // yield, so check the budget afterwards.

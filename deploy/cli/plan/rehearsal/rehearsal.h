@@ -34,7 +34,7 @@ struct rehearsal {
 // rehearsal.c
 // Rehearses a plan that has a spool, and leaves the cluster running. Prints errors, and shows its progress if standard
 // error is a terminal. Sets p->rehearsal unless the whole rehearsal fails. Returns the exit code.
-int rehearsal_run(struct plan *p, struct rehearsal *r);
+[[nodiscard]] int rehearsal_run(struct plan *p, struct rehearsal *r);
 // Stops the cluster if it runs. If `waits` is true, first prints its addresses and waits for a signal.
 void rehearsal_end(struct rehearsal *r, bool waits);
 

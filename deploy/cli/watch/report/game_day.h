@@ -17,7 +17,7 @@ struct game_day {
 };
 
 // Checks the command and the files. Returns 0, or prints the error and returns the exit code.
-int game_day_prepare(struct game_day *g, const struct command_line *line);
+[[nodiscard]] int game_day_prepare(struct game_day *g, const struct command_line *line);
 // Fetches the requests until the command has ended, or until an interruption if there is none. The feed must be open.
 void game_day_run(struct operation *op, struct game_day *g, struct feed *f);
 // Passes a signal on to the command, or kills the command at the second call. Does not yield.
