@@ -33,7 +33,7 @@ FILE *host_open_log(const struct process *p) {
 void host_erase_data(const struct process *p) {
   char command[2 * PATH_BYTES], path[PATH_BYTES];
   (void)snprintf(command, sizeof command, "find '%s' -mindepth 1 -delete", path_of(p, "", path));
-  (void)!system(command);
+  if (system(command) != 0) (void)fprintf(stderr, "Cannot erase %s\n", path);
 }
 
 int64_t host_latest_wall_ms(void) {
@@ -58,7 +58,7 @@ void host_fill_disk(const struct process *p, int64_t leave_bytes) {
   if (statvfs(path_of(p, "", path), &fs)) return;
   int64_t take = (int64_t)(fs.f_bavail * fs.f_frsize) - leave_bytes;
   int fd = open(path_of(p, "/filler", path), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (fd >= 0 && take > 0) (void)posix_fallocate(fd, 0, take);
+  if (fd >= 0 && take > 0 && posix_fallocate(fd, 0, take) != 0) (void)fprintf(stderr, "Cannot fill %s\n", path);
   if (fd >= 0) (void)close(fd);
 }
 

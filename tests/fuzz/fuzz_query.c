@@ -323,7 +323,7 @@ static void try_filter(struct arena *a, const bson_t *spec, const bson_t *doc) {
   struct key_range *ranges;
   bson_t *text = arena_bson(a), *pattern = arena_bson(a);
   match_doc_position(m, doc, &position);
-  match_ok(m, &err);
+  (void)match_ok(m, &err);
   match_describe(m, text);
   bson_append_int32(pattern, "a", -1, 1);
   bson_append_int32(pattern, "a.b", -1, -1);
@@ -336,7 +336,7 @@ static void try_projection(struct arena *a, const bson_t *spec, const bson_t *do
   struct error err = {0};
   struct match_options o = limited(a);
   struct projection *p = projection_parse(a, spec, true, NULL, &o, &err);
-  if (p) projection_apply(p, a, doc, arena_bson(a), &err);
+  if (p) (void)projection_apply(p, a, doc, arena_bson(a), &err);
 }
 
 static void try_update(struct arena *a, const bson_t *spec, bool array, const bson_t *filters, const bson_t *doc) {
@@ -352,7 +352,7 @@ static void try_update(struct arena *a, const bson_t *spec, bool array, const bs
     if (!doc_validate(bson_get_data(out), out->len, &why)) __builtin_trap();
   }
   struct match *m = match_parse(a, doc, NULL, &err);
-  if (m) update_upsert_document(u, a, m, 1700000000000, &out, &err);
+  if (m) (void)update_upsert_document(u, a, m, 1700000000000, &out, &err);
 }
 
 struct one_document {
@@ -384,8 +384,8 @@ static void try_sort(struct arena *a, const bson_t *spec, const bson_t *doc) {
   struct sort *s = sort_parse(a, spec, &err);
   if (!s) return;
   struct sorter *x = sorter_new(a, s, 1);
-  for (int i = 0; i < 3; i++) sorter_add(x, doc, &err);
-  sorter_finish(x, NULL, NULL);
+  for (int i = 0; i < 3; i++) (void)sorter_add(x, doc, &err);
+  (void)sorter_finish(x, NULL, NULL);
   sorter_next(x);
 }
 
@@ -394,7 +394,7 @@ static void try_expression(struct arena *a, const bson_t *spec, const bson_t *do
   struct variables *vars = limited_variables(a, &err);
   bson_value_t v = value_doc(spec), out;
   struct expression *e = expression_parse(a, &v, vars, &err);
-  if (e) expression_eval(e, a, doc, &out, &err);
+  if (e) (void)expression_eval(e, a, doc, &out, &err);
 }
 
 static const char *same_name(void *ctx, struct arena *a, const char *name, size_t len) {

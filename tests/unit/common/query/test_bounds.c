@@ -319,7 +319,7 @@ static void random_forms(void **state) {
     struct key_range *ranges;
     const bson_t *doc = json(a, text), *pattern;
     if (roll(&d, 3))
-      (void)collation_of(a, json(a, "{'collation': {'locale': 'en', 'strength': 2}}"), &o.collation, NULL);
+      assert_true(collation_of(a, json(a, "{'collation': {'locale': 'en', 'strength': 2}}"), &o.collation, NULL));
     struct match *m = match_parse(a, json(a, filter), &o, NULL);
     assert_true(m && index_form_read(a, json(a, spec), &form, NULL));
     if (!index_form_keys(a, &form, doc, &keys, NULL) || !match_doc(m, doc)) continue;

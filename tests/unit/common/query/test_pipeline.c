@@ -266,7 +266,7 @@ static void merge_streams(struct arena *a, const bson_t *pattern, bson_t **parts
     struct docs d = docs_of(a, parts[i]);
     for (size_t k = 0; k < d.n; k++) assert_true(sorter_add(x, d.list[k], NULL));
   }
-  sorter_finish(x, NULL, NULL);
+  assert_true(sorter_finish(x, NULL, NULL));
   const bson_t *doc;
   for (uint32_t i = 0; (doc = sorter_next(x)); i++) {
     char text[16];

@@ -93,7 +93,7 @@ static void fill(struct arena *a, struct sorter *x, size_t n) {
     bson_append_int32(doc, "at", 2, (int32_t)i);
     assert_true(sorter_add(x, doc, NULL));
   }
-  sorter_finish(x, NULL, NULL);
+  assert_true(sorter_finish(x, NULL, NULL));
 }
 
 // Ascending, and in the order of arrival where equal.
@@ -121,7 +121,7 @@ static void sorting(void **state) {
   assert_int_equal(doc_i64(first, "a", -1), 0);
   assert_int_equal(doc_i64(first, "at", -1), 0);
   assert_int_equal(count_in_order(some), 24);
-  sorter_finish(none, NULL, NULL);
+  assert_true(sorter_finish(none, NULL, NULL));
   assert_null(sorter_next(none));
 }
 

@@ -88,7 +88,7 @@ static void stale_config_carries_both_versions(void **state) {
   assert_string_equal(ns, "shop.orders");
   assert_true(has && chunk_version_equal(&back, &want));
   assert_string_equal(doc_str(err.extra, "shardId", ""), "sh1");
-  error_stale_config(&err, a, "shop.orders", &got, NULL, "sh1", "not known");
+  assert_false(error_stale_config(&err, a, "shop.orders", &got, NULL, "sh1", "not known"));
   assert_true(error_read_stale_config(&err, &ns, &back, &has) && !has);
   struct database_version d = {.timestamp = 5, .last_mod = 1};
   assert_false(error_stale_db_version(&err, a, "shop", &d, NULL));
