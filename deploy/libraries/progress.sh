@@ -17,7 +17,7 @@ total=$("$@" --dry-run 2>/dev/null | grep -c 'echo "  CC ' || true)
         echo "  $((compiled * 100 / total))% after $SECONDS s"
       fi
       ;;
-    '  LD '* | '  AS '* | '  NM '*) ;;
+    '  LD '* | '  NM '*) ;;
     *) printf '%s\n' "$line" ;;
   esac
 done
