@@ -52,6 +52,7 @@ const CASES = {
   'negative BigInts are ordered': '[-14n < -7.25, -1n < -7.25]',
   'a read-only length stays': '(list.push(1, 2), list.pop(), Object.defineProperty(list, "length", { writable: false }), Function("a", "a[1] = 5")(list), list)',
   'a closed array stays': '(a => [Reflect.defineProperty(Object.preventExtensions(a), 5, { value: 1 }), a.length])([1, , 2])',
+  'a sparse array is emptied': '(a => { for (let i = 0; i < 30; i++) a[2 * i + 1] = i; a.length = 0; return Object.keys(a); })([])',
   'a rest parameter is not counted': '((...[a]) => a).length',
   'a map holds its own iterator': `(m => { m.set(1, 0).set(2, 0).set(3, 0); let i = m.keys(); i.next(); i.next(); m.delete(2); m.set(1, i); i = null; m.clear();
     return [m.size, [...m.set(4, 0)]]; })(new Map())`,
