@@ -52,9 +52,8 @@ program = $(BUILD)/$(if $(filter deploy/cli,$(1)),shardlet,$(notdir $(1)))
 PACKAGES = icu-i18n icu-uc $(BSON_PACKAGE) libuv sqlite3 libpcre2-8 libpcre2-32 libssl libcrypto zlib libzstd yaml-0.1 libseccomp
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
-# Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
-# discarded with (void), so that warning is turned off.
-HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wno-unused-result -Wformat-security -fstack-protector-strong -fstack-clash-protection
+# Fortified functions need optimization and hide errors from the sanitizers.
+HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wformat-security -fstack-protector-strong -fstack-clash-protection
 # -g1 gives backtraces their lines, and compiles much faster than -g, which also describes the variables.
 DEBUG_INFO ?= -g1
 # The fuzzers and most tests under sanitizers compile for longer than they run, so they are optimized less.

@@ -7,7 +7,7 @@
 
 enum { WRITE = CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL };
 
-static bool get_shard_map(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_shard_map(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct shard_type *shards;
   size_t n;
@@ -16,7 +16,7 @@ static bool get_shard_map(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool sharding_state(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool sharding_state(struct request *r, bson_t *reply, struct error *err) {
   bson_oid_t cluster;
   bool enabled = setup_cluster_id(config_of(r), &cluster);
   BSON_APPEND_BOOL(reply, "enabled", enabled);

@@ -57,7 +57,7 @@ static void applied(void *ctx, uint64_t index, const bson_t *entry) {
   if (!uuid) balancer_wake(cs->balancer);
 }
 
-static bool validate(void *ctx, const char *ns, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool validate(void *ctx, const char *ns, const bson_t *doc, struct error *err) {
   return strcmp(ns, "config.settings") != 0 || settings_validate(doc, err);
 }
 
@@ -91,7 +91,8 @@ static void add_parameters(struct config_server *cs) {
   parameters_add_bool(all, "balancerClassicPolicy", &cs->balancer_classic, true);
 }
 
-static bool start(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err) {
+[[nodiscard]] static bool start(struct operation *op, struct loop *l, const struct options *o, void **state,
+                                struct error *err) {
   // A node may contain a bson_t, which needs this alignment.
   struct config_server *cs = aligned_alloc(128, (sizeof *cs + 127) / 128 * 128);
   if (!cs) return error_set(err, ERR_ExceededMemoryLimit, "Out of memory");

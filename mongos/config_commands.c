@@ -8,7 +8,7 @@
 #include "mongos/rw_defaults.h"
 
 // Forwards the whole command; the reply's fields go to the client unless `reply` is NULL.
-static bool forward_as(struct request *r, const char *name, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool forward_as(struct request *r, const char *name, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", NULL};
   bson_t *body = forward_renamed(r, name, NULL, own);
   append_majority_concern(body, r);
@@ -19,27 +19,27 @@ static bool forward_as(struct request *r, const char *name, bson_t *reply, struc
 
 // --- balancer ---
 
-static bool run_balancer_start(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_balancer_start(struct request *r, bson_t *reply, struct error *err) {
   return forward_as(r, "_configsvrBalancerStart", NULL, err);
 }
 
-static bool run_balancer_stop(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_balancer_stop(struct request *r, bson_t *reply, struct error *err) {
   return forward_as(r, "_configsvrBalancerStop", NULL, err);
 }
 
-static bool run_balancer_status(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_balancer_status(struct request *r, bson_t *reply, struct error *err) {
   return forward_as(r, "_configsvrBalancerStatus", reply, err);
 }
 
-static bool run_balancer_collection_status(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_balancer_collection_status(struct request *r, bson_t *reply, struct error *err) {
   return forward_as(r, "_configsvrBalancerCollectionStatus", reply, err);
 }
 
-static bool run_configure_balancing(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_configure_balancing(struct request *r, bson_t *reply, struct error *err) {
   return forward_as(r, "_configsvrConfigureCollectionBalancing", NULL, err);
 }
 
-static bool run_set_allow_migrations(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_set_allow_migrations(struct request *r, bson_t *reply, struct error *err) {
   bool ok = forward_as(r, "_configsvrSetAllowMigrations", NULL, err);
   if (BSON_ITER_HOLDS_UTF8(&r->first)) {
     routing_cache_invalidate(router_of(r)->cache, bson_iter_utf8(&r->first, NULL), NULL, NULL);
@@ -67,17 +67,17 @@ const struct command router_balancer_commands[] = {
 
 // --- zones ---
 
-static bool run_add_to_zone(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_add_to_zone(struct request *r, bson_t *reply, struct error *err) {
   if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   return forward_as(r, "_configsvrAddShardToZone", NULL, err);
 }
 
-static bool run_remove_from_zone(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_remove_from_zone(struct request *r, bson_t *reply, struct error *err) {
   if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   return forward_as(r, "_configsvrRemoveShardFromZone", NULL, err);
 }
 
-static bool run_update_zone(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_update_zone(struct request *r, bson_t *reply, struct error *err) {
   return forward_as(r, "_configsvrUpdateZoneKeyRange", NULL, err);
 }
 
@@ -91,14 +91,14 @@ const struct command router_zone_commands[] = {
 
 // --- shards ---
 
-static bool run_add_shard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_add_shard(struct request *r, bson_t *reply, struct error *err) {
   bool ok = forward_as(r, "_configsvrAddShard", reply, err);
   struct error ignored; // The change is stored, and uptime_run() reloads the list again later.
   if (ok) (void)shard_registry_reload(r->op, router_of(r)->shards, &ignored);
   return ok;
 }
 
-static bool run_remove_shard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_remove_shard(struct request *r, bson_t *reply, struct error *err) {
   if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   bool ok = forward_as(r, "_configsvrRemoveShard", reply, err);
   struct error ignored; // The change is stored, and uptime_run() reloads the list again later.
@@ -106,7 +106,7 @@ static bool run_remove_shard(struct request *r, bson_t *reply, struct error *err
   return ok;
 }
 
-static bool run_list_shards(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_list_shards(struct request *r, bson_t *reply, struct error *err) {
   bson_t filter;
   if (!body_document(r, "filter", &filter, err)) return false;
   const bson_t **docs;
@@ -118,7 +118,7 @@ static bool run_list_shards(struct request *r, bson_t *reply, struct error *err)
   return true;
 }
 
-static bool run_get_shard_map(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_get_shard_map(struct request *r, bson_t *reply, struct error *err) {
   return shard_registry_map(r->op, router_of(r)->shards, true, reply, err);
 }
 

@@ -6,9 +6,9 @@
 #include "mongos/router.h"
 
 // Opens the port of the parameter loadBalancerPort, if it is set.
-bool load_balancer_listen(struct router *rt, struct error *err);
+[[nodiscard]] bool load_balancer_listen(struct router *rt, struct error *err);
 // Appends serviceId to the reply of a hello on that port. Rejects a handshake there that lacks loadBalanced: true.
-bool load_balancer_hello(const struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool load_balancer_hello(const struct request *r, bson_t *reply, struct error *err);
 // Ties the request's transaction and the reply's cursor to the request's connection, if it came through that port.
 void load_balancer_pin(const struct request *r, const bson_t *reply);
 

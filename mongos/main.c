@@ -119,7 +119,7 @@ static void count_operation(struct router *rt, const struct command *command) {
   }
 }
 
-static bool admit(void *daemon, struct request *r, struct error *err) {
+[[nodiscard]] static bool admit(void *daemon, struct request *r, struct error *err) {
   struct router *rt = daemon;
   cluster_clock_read(&rt->clock, r->body);
   if (!system_variables_bind(r, &rt->clock, err)) return false;
@@ -201,7 +201,7 @@ static const char *const *split_list(struct arena *a, const char *text, const ch
   return list;
 }
 
-static bool listen_to_clients(struct router *rt, const struct options *o, struct error *err) {
+[[nodiscard]] static bool listen_to_clients(struct router *rt, const struct options *o, struct error *err) {
   const char *bind = options_has(o, "bind_ip_all") ? "0.0.0.0" : options_string(o, "bind_ip", "127.0.0.1");
   const char *const *addresses = split_list(rt->arena, bind, ",");
   struct server_options s = {.bind_ips = addresses,
@@ -215,7 +215,7 @@ static bool listen_to_clients(struct router *rt, const struct options *o, struct
   return load_balancer_listen(rt, err);
 }
 
-static bool wait_for_config_servers(struct operation *op, struct router *rt, struct error *err) {
+[[nodiscard]] static bool wait_for_config_servers(struct operation *op, struct router *rt, struct error *err) {
   const char *secondary;
   replica_set_allow_fallback(rt->config); // shards reject requests that were routed by stale metadata
   log_info("SHARDING", "Waiting for the config servers to have a primary", "configdb:s", rt->config_string);
@@ -233,7 +233,7 @@ static bool wait_for_config_servers(struct operation *op, struct router *rt, str
 }
 
 // A failure does not stop the router, because it reads the settings again every ten seconds.
-static bool load_testing_settings(struct operation *op, struct router *rt, struct error *err) {
+[[nodiscard]] static bool load_testing_settings(struct operation *op, struct router *rt, struct error *err) {
   return rt->hooks->load_settings(op, rt, err) || op_check(op, err);
 }
 
@@ -288,7 +288,7 @@ static void tear_down(struct operation *op, struct router *rt) {
 }
 
 // Rejects a malformed connection string in --addShards, because add_shards() would retry it forever.
-static bool check_shards(struct arena *a, const char *const *connection_strings, struct error *err) {
+[[nodiscard]] static bool check_shards(struct arena *a, const char *const *connection_strings, struct error *err) {
   const char *name, **hosts;
   size_t n;
   for (; *connection_strings != NULL; connection_strings++) {
@@ -297,7 +297,7 @@ static bool check_shards(struct arena *a, const char *const *connection_strings,
   return true;
 }
 
-static bool set_up(struct operation *op, struct router *rt, const struct options *o, struct error *err) {
+[[nodiscard]] static bool set_up(struct operation *op, struct router *rt, const struct options *o, struct error *err) {
   rt->config_string = options_string(o, "configdb", NULL);
   if (rt->config_string == NULL) {
     return error_set(err, ERR_BadValue, "mongos needs its config servers: --configdb SET/HOST:PORT");
@@ -354,7 +354,8 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   return true;
 }
 
-static bool start(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err) {
+[[nodiscard]] static bool start(struct operation *op, struct loop *l, const struct options *o, void **state,
+                                struct error *err) {
   struct arena *a = arena_new();
   struct router *rt = arena_zalloc(a, sizeof *rt);
   rt->arena = a;

@@ -12,9 +12,9 @@
 
 void quiesce_add_parameter(struct parameters *p);
 // Notes a client's request. In quiesce mode, rejects it if it could open a cursor or a transaction. Does not yield.
-bool quiesce_admit(const struct request *r, struct error *err);
+[[nodiscard]] bool quiesce_admit(const struct request *r, struct error *err);
 // Fails with ShutdownInProgress in quiesce mode. Does not yield.
-bool quiesce_check(struct error *err);
+[[nodiscard]] bool quiesce_check(struct error *err);
 // Implements daemon.quiesce. Returns when the router is idle, the timeout has passed or the operation is killed.
 void quiesce_run(struct operation *op, void *router);
 

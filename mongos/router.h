@@ -93,7 +93,8 @@ static inline struct router *router_of(const struct request *r) {
 void uptime_start(struct router *rt);
 // Adds these replica sets as shards unless they already are. The list ends with NULL. Waits for sets that are not
 // ready.
-bool add_shards(struct operation *op, struct router *rt, const char *const *connection_strings, struct error *err);
+[[nodiscard]] bool add_shards(struct operation *op, struct router *rt, const char *const *connection_strings,
+                              struct error *err);
 
 extern const struct session_hooks router_session_hooks; // common/service/session_commands.h
 

@@ -101,7 +101,7 @@ void router_rw_defaults_append_status(const struct router *rt, bson_t *reply) {
 
 // --- Commands, which are forwarded to the config servers ---
 
-static bool forward(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool forward(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", NULL};
   bson_t *body = forward_body(r, own);
   if (r->command->flags & CMD_WRITE) concern_append_limit(body, operation_concern(r->op)->limit_ms);

@@ -18,7 +18,7 @@ const bson_t *router_write_concern(const struct request *r);
 // Appends defaultRWConcern to the reply of serverStatus. Does not yield.
 void router_rw_defaults_append_status(const struct router *rt, bson_t *reply);
 
-bool run_set_rw_defaults(struct request *r, bson_t *reply, struct error *err);
-bool run_get_rw_defaults(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_set_rw_defaults(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_get_rw_defaults(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -34,7 +34,7 @@ static void kill_on_member(struct operation *op, size_t i, void *ctx) {
 
 // Forwards the kill to every member of every shard, because other routers may be running the session's commands there,
 // even on secondaries.
-static bool kill_on_shards(struct request *r, struct error *err) {
+[[nodiscard]] static bool kill_on_shards(struct request *r, struct error *err) {
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;
   struct shard_type *shards;

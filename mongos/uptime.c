@@ -76,8 +76,8 @@ static void uptime_run(struct operation *op, void *arg) {
   } while (op_sleep(op, UPTIME_PERIOD_MS, &err));
 }
 
-static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command, const bson_t **reply,
-                              struct error *err) {
+[[nodiscard]] static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command,
+                                            const bson_t **reply, struct error *err) {
   return config_call(op, ctx, "config", command, true, reply, err);
 }
 
@@ -93,7 +93,8 @@ void uptime_start(struct router *rt) {
 
 // --- --addShards ---
 
-static bool add_shard(struct operation *op, struct router *rt, const char *connection_string, struct error *err) {
+[[nodiscard]] static bool add_shard(struct operation *op, struct router *rt, const char *connection_string,
+                                    struct error *err) {
   const bson_t *reply;
   bson_t *body =
       ARENA_BCON(op->arena, "_configsvrAddShard", BCON_UTF8(connection_string), "unlessRemoved", BCON_BOOL(true));

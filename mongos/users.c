@@ -16,7 +16,7 @@
 
 enum { QUESTION_MS = 15000 };
 
-static bool check_write_concern(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_write_concern(const struct request *r, struct error *err) {
   bson_t concern;
   if (!doc_doc(r->sent, "writeConcern", &concern)) return true;
   const char *mode = doc_str(&concern, "w", NULL);
@@ -26,7 +26,7 @@ static bool check_write_concern(const struct request *r, struct error *err) {
                    doc_text(r->op->arena, &concern));
 }
 
-static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", "lsid", NULL};
   struct router *rt = router_of(r);
   bool writes = r->command->flags & CMD_WRITE;
@@ -77,8 +77,8 @@ static void poll_config_server(struct operation *op, size_t i, void *ctx) {
 
 // A user must be able to log in to repair a cut between this router and the config servers. A member behind a cut may
 // still have a dropped user. The newest reply of a majority therefore counts.
-static bool call_across_cuts(struct operation *op, struct router *rt, const bson_t *body, const bson_t **reply,
-                             struct error *err) {
+[[nodiscard]] static bool call_across_cuts(struct operation *op, struct router *rt, const bson_t *body,
+                                           const bson_t **reply, struct error *err) {
   enum { MEMBER_MS = 1500 };
   struct config_poll p = {.arena = op->arena, .command = {.db = "admin", .body = body, .timeout_ms = MEMBER_MS}};
   const char *name;
@@ -89,7 +89,8 @@ static bool call_across_cuts(struct operation *op, struct router *rt, const bson
 }
 
 // Reads the user from a secondary if necessary, so that clients can log in during an election.
-static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
+[[nodiscard]] static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user,
+                                    struct error *err) {
   struct router *rt = daemon;
   bson_t *body = arena_bson(op->arena), *name = arena_bson(op->arena), users, one;
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = QUESTION_MS, .movable = true};
@@ -110,7 +111,7 @@ static bool find_user(struct operation *op, void *daemon, const char *id, const 
   return true;
 }
 
-static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
+[[nodiscard]] static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
   static const char *const collections[] = {"system.users", "system.roles"};
   *any = false;
   for (size_t i = 0; i < 2 && !*any; i++) {

@@ -6,8 +6,8 @@
 
 // Decompresses `len` bytes into exactly `out_len` bytes at `out`. Fails with ProtocolError if the data is invalid or
 // has another length.
-bool compressor_expand(enum compressor c, const uint8_t *data, size_t len, uint8_t *out, size_t out_len,
-                       struct error *err);
+[[nodiscard]] bool compressor_expand(enum compressor c, const uint8_t *data, size_t len, uint8_t *out, size_t out_len,
+                                     struct error *err);
 
 // Returns the maximum compressed size of `len` bytes, or 0 for COMPRESSOR_NONE.
 size_t compressor_bound(enum compressor c, size_t len);

@@ -24,18 +24,18 @@ static size_t left(const struct input *in) {
   return (size_t)(in->end - in->at);
 }
 
-static bool broken(struct error *err, const char *why) {
+[[nodiscard]] static bool broken(struct error *err, const char *why) {
   return error_set(err, ERR_ProtocolError, "Malformed message: %s", why);
 }
 
-static bool take_u32(struct input *in, uint32_t *out, struct error *err) {
+[[nodiscard]] static bool take_u32(struct input *in, uint32_t *out, struct error *err) {
   if (left(in) < 4) return broken(err, "it is cut off");
   *out = get_u32(in->at);
   in->at += 4;
   return true;
 }
 
-static bool take_cstring(struct input *in, const char **out, struct error *err) {
+[[nodiscard]] static bool take_cstring(struct input *in, const char **out, struct error *err) {
   const uint8_t *zero = memchr(in->at, 0, left(in));
   if (!zero) return broken(err, "a name is not terminated");
   *out = (const char *)in->at;
@@ -44,7 +44,7 @@ static bool take_cstring(struct input *in, const char **out, struct error *err) 
 }
 
 // Validates and consumes the document at in->at.
-static bool take_document(struct input *in, const uint8_t **data, size_t *len, struct error *err) {
+[[nodiscard]] static bool take_document(struct input *in, const uint8_t **data, size_t *len, struct error *err) {
   if (left(in) < 5) return broken(err, "a document is cut off");
   size_t n = get_u32(in->at);
   if (n < 5 || n > left(in)) return broken(err, "a document's length is out of bounds");
@@ -55,7 +55,7 @@ static bool take_document(struct input *in, const uint8_t **data, size_t *len, s
   return true;
 }
 
-static bool take_body(struct input *in, bson_t *body, struct error *err) {
+[[nodiscard]] static bool take_body(struct input *in, bson_t *body, struct error *err) {
   const uint8_t *data = NULL;
   size_t len = 0;
   if (!take_document(in, &data, &len, err)) return false;
@@ -98,7 +98,7 @@ bool message_length(const uint8_t *header, size_t *total, struct error *err) {
   return true;
 }
 
-static bool parse_sequence(struct input *in, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_sequence(struct input *in, struct message *out, struct error *err) {
   if (out->n_sequences == MESSAGE_MAX_SEQUENCES) return broken(err, "too many document sequences");
   if (left(in) < 4) return broken(err, "a document sequence is cut off");
   size_t size = get_u32(in->at);
@@ -123,7 +123,7 @@ static bool parse_sequence(struct input *in, struct message *out, struct error *
   return true;
 }
 
-static bool parse_sections(struct input *in, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_sections(struct input *in, struct message *out, struct error *err) {
   bool has_body = false;
   while (in->at < in->end) {
     uint8_t kind = *in->at++;
@@ -141,7 +141,7 @@ static bool parse_sections(struct input *in, struct message *out, struct error *
 }
 
 // `in` is positioned after the header. `data` is the start of the message, which the checksum needs.
-static bool parse_msg(const uint8_t *data, struct input *in, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_msg(const uint8_t *data, struct input *in, struct message *out, struct error *err) {
   if (!take_u32(in, &out->flags, err)) return false;
   uint32_t unknown = out->flags & MSG_FLAGS_REQUIRED & ~(uint32_t)MSG_FLAGS_KNOWN;
   if (unknown) return error_set(err, ERR_ProtocolError, "Message contains illegal flags 0x%x", unknown);
@@ -155,7 +155,7 @@ static bool parse_msg(const uint8_t *data, struct input *in, struct message *out
   return parse_sections(in, out, err);
 }
 
-static bool parse_query(struct input *in, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_query(struct input *in, struct message *out, struct error *err) {
   if (!take_u32(in, &out->flags, err) || !take_cstring(in, &out->query_ns, err)) return false;
   if (left(in) < QUERY_FIXED) return broken(err, "it is cut off");
   in->at += QUERY_FIXED;
@@ -167,7 +167,7 @@ static bool parse_query(struct input *in, struct message *out, struct error *err
   return in->at == in->end || broken(err, "there is something behind its end");
 }
 
-static bool parse_reply(struct input *in, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_reply(struct input *in, struct message *out, struct error *err) {
   if (left(in) < REPLY_FIXED) return broken(err, "it is cut off");
   out->flags = get_u32(in->at);
   if (get_u32(in->at + 16) != 1) return broken(err, "a reply must hold one document");
@@ -176,7 +176,7 @@ static bool parse_reply(struct input *in, struct message *out, struct error *err
   return in->at == in->end || broken(err, "there is something behind its end");
 }
 
-static bool parse_plain(const uint8_t *data, size_t len, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_plain(const uint8_t *data, size_t len, struct message *out, struct error *err) {
   struct input in = {data + MESSAGE_HEADER_BYTES, data + len};
   switch (out->opcode) {
   case OP_MSG: return parse_msg(data, &in, out, err);
@@ -186,7 +186,8 @@ static bool parse_plain(const uint8_t *data, size_t len, struct message *out, st
 }
 
 // Rebuilds the message that was compressed, header included, because a checksum covers that too.
-static bool parse_compressed(struct arena *a, const uint8_t *data, size_t len, struct message *out, struct error *err) {
+[[nodiscard]] static bool parse_compressed(struct arena *a, const uint8_t *data, size_t len, struct message *out,
+                                           struct error *err) {
   const uint8_t *at = data + MESSAGE_HEADER_BYTES;
   if (len < MESSAGE_HEADER_BYTES + HEADER_COMPRESSED) return broken(err, "it is cut off");
   int32_t opcode = get_i32(at), size = get_i32(at + 4);

@@ -38,12 +38,13 @@ struct message {
 
 // Reads the message length from a header of 16 bytes. Fails with ProtocolError if the length is out of bounds or the
 // opcode is unknown.
-bool message_length(const uint8_t *header, size_t *total, struct error *err);
+[[nodiscard]] bool message_length(const uint8_t *header, size_t *total, struct error *err);
 
 // Parses a whole message of `len` bytes, and validates each document once with doc_validate(). *out points into `data`,
 // or into `a` if the message was compressed. Fails with ProtocolError, InvalidBSON or Overflow. If the header is
 // complete, request_id is set even on failure. The caller then replies with the error and closes the connection.
-bool message_parse(struct arena *a, const uint8_t *data, size_t len, struct message *out, struct error *err);
+[[nodiscard]] bool message_parse(struct arena *a, const uint8_t *data, size_t len, struct message *out,
+                                 struct error *err);
 
 // Returns the next document of a sequence. *at must start at 0. Returns false at the end.
 bool sequence_next(const struct sequence *s, size_t *at, bson_t *doc);

@@ -14,7 +14,7 @@ void reply_error(bson_t *reply, const struct error *err);
 bool reply_errmsg_only(bson_t *reply, const char *text);
 // Returns true if the reply has ok: 1. Otherwise fills `err` with its code, message and extra fields, which are
 // allocated from `a`. The extra fields are all except ok, errmsg, code, codeName and the gossip fields.
-bool reply_check(const bson_t *reply, struct arena *a, struct error *err);
+[[nodiscard]] bool reply_check(const bson_t *reply, struct arena *a, struct error *err);
 // Returns the code of a reply's first write error, or else of its write concern error, or else 0. The results of a bulkWrite
 // are in a cursor, and a failed statement beyond its first batch gives OperationFailed.
 int32_t reply_write_error(const bson_t *reply);

@@ -11,7 +11,7 @@
 #include "shardd/ranges/range_deleter.h"
 #include "shardd/stream_options.h"
 
-static bool add_shard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool add_shard(struct request *r, bson_t *reply, struct error *err) {
   enum { NOT_A_SHARD_SERVER = 50876 };
   bson_t identity;
   if (node_has_no_role(&shard_of(r)->node))
@@ -59,7 +59,7 @@ static void append_metadata(struct operation *op, const struct shard *sh, const 
   bson_append_document_end(reply, out);
 }
 
-static bool get_shard_version(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_shard_version(struct request *r, bson_t *reply, struct error *err) {
   const struct shard *sh = shard_of(r);
   if (!shard_require_identity(sh, err)) return false;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
@@ -82,7 +82,7 @@ static bool append_version(void *ctx, struct ns_metadata *n) {
   return true;
 }
 
-static bool sharding_state(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool sharding_state(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   BSON_APPEND_BOOL(reply, "enabled", shard_enabled(sh));
   if (!shard_enabled(sh)) return true;
@@ -95,7 +95,7 @@ static bool sharding_state(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-static bool get_database_version(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_database_version(struct request *r, bson_t *reply, struct error *err) {
   const struct shard *sh = shard_of(r);
   if (!shard_require_identity(sh, err)) return false;
   const struct db_metadata *d = r->coll ? metadata_database(sh->metadata, r->coll) : NULL;
@@ -118,7 +118,7 @@ static void forget(struct shard *sh, const char *name) {
     metadata_invalidate_database(sh->metadata, name);
 }
 
-static bool flush_router_config(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool flush_router_config(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (r->coll)
     forget(sh, r->coll);
@@ -128,7 +128,7 @@ static bool flush_router_config(struct request *r, bson_t *reply, struct error *
   return true;
 }
 
-static bool flush_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool flush_collection(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!shard_require_identity(sh, err)) return false;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
@@ -137,7 +137,7 @@ static bool flush_collection(struct request *r, bson_t *reply, struct error *err
   return (!from_config || metadata_refresh(r->op, sh->metadata, r->coll, err)) && cache_flush(r->op, sh, r->coll, err);
 }
 
-static bool flush_database(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool flush_database(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!shard_require_identity(sh, err)) return false;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid database name");
@@ -150,7 +150,7 @@ static bool flush_database(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-static bool invalidate(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool invalidate(struct request *r, bson_t *reply, struct error *err) {
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   forget(shard_of(r), r->coll);
   return true;
@@ -158,7 +158,7 @@ static bool invalidate(struct request *r, bson_t *reply, struct error *err) {
 
 // --- orphans, shards ---
 
-static bool cleanup_orphaned(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool cleanup_orphaned(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   const struct collection *c;
@@ -171,7 +171,7 @@ static bool cleanup_orphaned(struct request *r, bson_t *reply, struct error *err
   return true;
 }
 
-static bool get_shard_map(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_shard_map(struct request *r, bson_t *reply, struct error *err) {
   const struct shard *sh = shard_of(r);
   if (!shard_enabled(sh)) return error_set(err, ERR_ShardingStateNotInitialized, "Sharding is not enabled");
   return shard_registry_map(r->op, sh->shards, false, reply, err);

@@ -61,8 +61,8 @@ static bool same_identity(const struct shard *sh, const char *name, const bson_o
   return !strcmp(sh->name, name) && bson_oid_equal(&sh->cluster_id, cluster);
 }
 
-static bool write_identity(struct operation *op, struct shard *sh, const char *name, const bson_oid_t *cluster,
-                           const char *config, struct error *err) {
+[[nodiscard]] static bool write_identity(struct operation *op, struct shard *sh, const char *name,
+                                         const bson_oid_t *cluster, const char *config, struct error *err) {
   bson_t *doc = ARENA_BCON(op->arena, "_id", BCON_UTF8(IDENTITY_ID), "shardName", BCON_UTF8(name), "clusterId",
                            BCON_OID(cluster), "configsvrConnectionString", BCON_UTF8(config));
   return local_put_now(op, &sh->node, IDENTITY_NS, doc, err);
@@ -93,7 +93,7 @@ bool identity_give(struct operation *op, struct shard *sh, const bson_t *identit
 // --- Membership changes ---
 
 // Stores the config servers' current hosts, because a restarted member looks for them at the stored addresses.
-static bool store_config_hosts(struct operation *op, struct shard *sh, struct error *err) {
+[[nodiscard]] static bool store_config_hosts(struct operation *op, struct shard *sh, struct error *err) {
   const char *now = arena_strdup(op->arena, replica_set_string(sh->config));
   return !strcmp(now, sh->config_string) || write_identity(op, sh, sh->name, &sh->cluster_id, now, err);
 }
@@ -116,7 +116,7 @@ static const char *own_hosts(struct operation *op, const struct shard *sh) {
 
 // Reports this set's hosts for config.shards, unless they equal *told, the last report. The config servers also monitor
 // the set, but they may have been down while all of its members were replaced.
-static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, struct error *err) {
+[[nodiscard]] static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, struct error *err) {
   const char *now = own_hosts(op, sh);
   if (*told && !strcmp(*told, now)) return true;
   const bson_t *reply;

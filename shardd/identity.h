@@ -17,6 +17,6 @@ void identity_keep(struct operation *op, void *arg);
 
 // Stores the identity for _addShard. Fails with IllegalOperation if this shard already belongs to another cluster or
 // has another name.
-bool identity_give(struct operation *op, struct shard *sh, const bson_t *identity, struct error *err);
+[[nodiscard]] bool identity_give(struct operation *op, struct shard *sh, const bson_t *identity, struct error *err);
 
 #endif

@@ -231,7 +231,8 @@ static struct shard *shard_new(struct loop *l) {
   return sh;
 }
 
-static bool start(struct operation *op, struct loop *l, const struct options *o, void **state, struct error *err) {
+[[nodiscard]] static bool start(struct operation *op, struct loop *l, const struct options *o, void **state,
+                                struct error *err) {
   struct shard *sh = shard_new(l);
   struct node_options n = {.program = "shardd",
                            .options = o,

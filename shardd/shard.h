@@ -81,13 +81,13 @@ static inline bool shard_enabled(const struct shard *sh) {
   return sh->name != NULL;
 }
 // Fails with ShardingStateNotInitialized (203) unless this node belongs to a cluster.
-bool shard_require_identity(const struct shard *sh, struct error *err);
+[[nodiscard]] bool shard_require_identity(const struct shard *sh, struct error *err);
 
 // Returns the shard that serves the request.
 struct shard *shard_of(const struct request *r);
 
 // Waits until this member is primary and has recovered the work of earlier primaries (migration/migration_recovery.h).
-bool shard_wait_recovered(struct operation *op, struct shard *sh, struct error *err);
+[[nodiscard]] bool shard_wait_recovered(struct operation *op, struct shard *sh, struct error *err);
 
 // The command tables of shardd.
 extern const struct command shardd_admin_commands[];

@@ -10,7 +10,7 @@ enum { REFRESH_MS = 10000 };
 // Counts the refreshes that have begun, and names the latest one that has reached its write.
 static uint64_t begun, written;
 
-static bool refresh(struct operation *op, struct shard *sh, struct error *err) {
+[[nodiscard]] static bool refresh(struct operation *op, struct shard *sh, struct error *err) {
   static const char ns[] = "config." CLUSTER_PARAMETERS;
   const uint64_t own = ++begun;
   const bson_t **found, *stored;

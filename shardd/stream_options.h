@@ -9,7 +9,7 @@
 #include "shardd/shard.h"
 
 // The command _shardsvrRefreshStreamOptions. May yield.
-bool stream_options_refresh_run(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool stream_options_refresh_run(struct request *r, bson_t *reply, struct error *err);
 // The primary's background job. `shard` is the struct shard.
 void stream_options_keep(struct operation *op, void *shard);
 

@@ -74,7 +74,7 @@ static bool admit_stranger(struct check *c, const struct rule *rule) {
 
 // --- the guard ---
 
-static bool admit(struct request *r, struct error *err) {
+[[nodiscard]] static bool admit(struct request *r, struct error *err) {
   struct auth *a = auth_of(r);
   struct login *l = connection_login(r->conn);
   struct arena *arena = r->op->arena;
@@ -104,7 +104,7 @@ static bool admit(struct request *r, struct error *err) {
 }
 
 // A getMore can wait for a long time. Its user must still exist when it delivers the batch.
-static bool check_user_remains(struct request *r, struct error *err) {
+[[nodiscard]] static bool check_user_remains(struct request *r, struct error *err) {
   const struct login *l = connection_login(r->conn);
   const struct user *user;
   if (!auth_of(r)->security->access_control || !l || !l->id || l->member || strcmp(r->command->name, "getMore") != 0)
@@ -115,7 +115,7 @@ static bool check_user_remains(struct request *r, struct error *err) {
 
 // Stores the command's claim in a cursor that it has opened. A cursor without a claim belongs to no user, which is the
 // case for the cursors with which a pipeline reads other collections.
-static bool answered(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool answered(struct request *r, bson_t *reply, struct error *err) {
   const struct auth_hooks *hooks = &auth_of(r)->hooks;
   const struct login *l = connection_login(r->conn);
   struct arena *memory;

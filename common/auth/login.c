@@ -68,7 +68,7 @@ static struct conversation *begin(struct request *r, const bson_t *command, cons
   return c;
 }
 
-static bool fail(struct request *r, const char *why, struct error *err) {
+[[nodiscard]] static bool fail(struct request *r, const char *why, struct error *err) {
   struct login *l = login_of(r);
   const struct conversation *c = l->conversation;
   log_info("ACCESS", "Failed to authenticate", "client:s isSpeculative:o mechanism:s user:s db:s error:s",
@@ -108,7 +108,7 @@ static bool may_come_this_way(const struct request *r, const bson_t *user) {
 }
 
 // Looks up the user, and sets *credentials, which is valid until the next yield. A failure ends the conversation.
-static bool look_up(struct request *r, struct conversation *c, bson_t *credentials, struct error *err) {
+[[nodiscard]] static bool look_up(struct request *r, struct conversation *c, bson_t *credentials, struct error *err) {
   const char *id = arena_printf(r->op->arena, "%s.%s", c->db, c->user);
   const struct user *user = NULL;
   if (*c->db && !user_cache_get(r->op, auth_of(r)->users, id, true, &user, err)) return fail(r, err->message, NULL);
@@ -117,7 +117,7 @@ static bool look_up(struct request *r, struct conversation *c, bson_t *credentia
   return may_come_this_way(r, user->doc) || fail(r, "authenticationRestrictions are not met", err);
 }
 
-static bool unavailable(struct request *r, const struct conversation *c, struct error *err) {
+[[nodiscard]] static bool unavailable(struct request *r, const struct conversation *c, struct error *err) {
   (void)error_set(err, ERR_MechanismUnavailable,
                   "The mechanism '%s' is not available here: saslStart takes SCRAM-SHA-256 and SCRAM-SHA-1, "
                   "authenticate takes MONGODB-X509",
@@ -125,7 +125,7 @@ static bool unavailable(struct request *r, const struct conversation *c, struct 
   return fail(r, "no such mechanism", NULL);
 }
 
-static bool check_enabled(struct request *r, const struct conversation *c, struct error *err) {
+[[nodiscard]] static bool check_enabled(struct request *r, const struct conversation *c, struct error *err) {
   if (name_set_has(&auth_of(r)->mechanisms, c->mechanism)) return true;
   (void)error_set(err, ERR_MechanismUnavailable, "The parameter authenticationMechanisms does not enable %s",
                   c->mechanism);
@@ -134,7 +134,8 @@ static bool check_enabled(struct request *r, const struct conversation *c, struc
 
 // --- SCRAM ---
 
-static bool find_keys(struct request *r, struct conversation *c, enum scram_hash hash, struct error *err) {
+[[nodiscard]] static bool find_keys(struct request *r, struct conversation *c, enum scram_hash hash,
+                                    struct error *err) {
   const struct security *s = auth_of(r)->security;
   bson_t credentials;
   c->member = !strcmp(c->db, MEMBER_DB) && !strcmp(c->user, MEMBER_USER);
@@ -154,7 +155,8 @@ static void append_step(struct arena *a, const bson_t *command, bson_t *reply, b
   scram_append_answer(a, reply, command, message);
 }
 
-static bool start_scram(struct request *r, const bson_t *command, const char *db, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool start_scram(struct request *r, const bson_t *command, const char *db, bson_t *reply,
+                                      struct error *err) {
   struct conversation *c = begin(r, command, db);
   const char *message = scram_payload(r->op->arena, command);
   enum scram_hash hash;
@@ -168,11 +170,11 @@ static bool start_scram(struct request *r, const bson_t *command, const char *db
   return true;
 }
 
-static bool sasl_start_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool sasl_start_run(struct request *r, bson_t *reply, struct error *err) {
   return start_scram(r, r->sent, r->db, reply, err);
 }
 
-static bool sasl_continue_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool sasl_continue_run(struct request *r, bson_t *reply, struct error *err) {
   struct conversation *c = login_of(r)->conversation;
   if (!c || doc_i64(r->body, "conversationId", 0) != CONVERSATION_ID || strcmp(r->db, c->db) != 0)
     return error_set(err, ERR_ProtocolError, "No such SASL conversation is under way on this connection");
@@ -189,7 +191,8 @@ static bool sasl_continue_run(struct request *r, bson_t *reply, struct error *er
 
 // --- X.509 ---
 
-static bool by_certificate(struct request *r, const bson_t *command, const char *db, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool by_certificate(struct request *r, const bson_t *command, const char *db, bson_t *reply,
+                                         struct error *err) {
   struct conversation *c = begin(r, command, db);
   bson_t credentials;
   if (strcmp(c->mechanism, x509) != 0) return unavailable(r, c, err);
@@ -206,7 +209,7 @@ static bool by_certificate(struct request *r, const bson_t *command, const char 
   return true;
 }
 
-static bool authenticate_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool authenticate_run(struct request *r, bson_t *reply, struct error *err) {
   return by_certificate(r, r->sent, r->db, reply, err);
 }
 
@@ -248,7 +251,7 @@ void login_answer_hello(struct request *r, bson_t *reply) {
 
 // --- after authentication ---
 
-static bool logout_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool logout_run(struct request *r, bson_t *reply, struct error *err) {
   struct login *l = login_of(r);
   if (!l->id || !id_is_of(l->id, r->db)) return true;
   bson_free(l->id);
@@ -263,7 +266,7 @@ static void append_list(const struct user *user, const char *field, bson_t *to, 
   doc_append_array(to, as, &list);
 }
 
-static bool connection_status_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool connection_status_run(struct request *r, bson_t *reply, struct error *err) {
   const struct login *l = login_of(r);
   const struct user *user;
   bson_t info, *users = arena_bson(r->op->arena), *name = arena_bson(r->op->arena);
@@ -281,7 +284,7 @@ static bool connection_status_run(struct request *r, bson_t *reply, struct error
   return true;
 }
 
-static bool invalidate_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool invalidate_run(struct request *r, bson_t *reply, struct error *err) {
   user_cache_invalidate(auth_of(r)->users);
   return true;
 }

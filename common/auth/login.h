@@ -31,7 +31,7 @@ struct login {
 
 // Sets *user to the connection's user, as user_cache_get() does. It is NULL for an unauthenticated client, for a
 // daemon, and for a user that has been dropped since it logged in.
-bool login_user(struct request *r, const struct user **user, struct error *err);
+[[nodiscard]] bool login_user(struct request *r, const struct user **user, struct error *err);
 // Answers the saslSupportedMechs and speculativeAuthenticate fields of a hello. May yield.
 void login_answer_hello(struct request *r, bson_t *reply);
 

@@ -35,7 +35,8 @@ bool names_have(const struct names *s, const char *id) {
   return s->seen && map_gets(s->seen, id);
 }
 
-static bool parse_one(struct names *s, const bson_iter_t *it, const char *kind, const char *db, struct error *err) {
+[[nodiscard]] static bool parse_one(struct names *s, const bson_iter_t *it, const char *kind, const char *db,
+                                    struct error *err) {
   const bson_t *doc = ITER_DOC(it);
   const char *name = BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, NULL) : doc_str(doc, kind, "");
   if (!BSON_ITER_HOLDS_UTF8(it)) db = doc_str(doc, "db", "");

@@ -25,8 +25,8 @@ void names_add(struct names *s, const char *id); // Borrows `id`.
 bool names_have(const struct names *s, const char *id);
 // Adds the ids in the document's field, if it exists. The value is a "name" in `db`, a document {<kind>: "name", db:
 // "other"}, or an array of these. Fails with BadValue.
-bool names_parse(struct names *s, const bson_t *doc, const char *field, const char *kind, const char *db,
-                 struct error *err);
+[[nodiscard]] bool names_parse(struct names *s, const bson_t *doc, const char *field, const char *kind, const char *db,
+                               struct error *err);
 // Appends the ids as an array of {role, db}, except for those in `without`, which may be NULL.
 void names_append_roles(const struct names *s, const struct names *without, bson_t *doc, const char *field);
 

@@ -144,7 +144,7 @@ static const char *parse_resource(struct arena *a, const bson_t *doc) {
   return fields == 2 && db && collection && !strchr(db, '.') ? arena_printf(a, "%s.%s", db, collection) : NULL;
 }
 
-static bool parse_privilege(struct privileges *p, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool parse_privilege(struct privileges *p, const bson_t *doc, struct error *err) {
   bson_t given, actions;
   if (!doc_doc(doc, "resource", &given) || !doc_doc(doc, "actions", &actions) || bson_count_keys(doc) != 2)
     return error_set(err, ERR_IDLFailedToParse, "A privilege is {resource: {...}, actions: [...]}");

@@ -19,7 +19,7 @@ void privileges_grant(struct privileges *p, const char *resource, const char *ac
 void privileges_revoke(struct privileges *p, const struct privileges *those);
 // Adds an array of {resource, actions}. Fails with BadValue, IDLFailedToParse or TypeMismatch. May yield unless `op` is
 // NULL.
-bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *array, struct error *err);
+[[nodiscard]] bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *array, struct error *err);
 // Appends all privileges in the same format, even if the operation is interrupted meanwhile.
 void privileges_append(struct operation *op, const struct privileges *p, bson_t *doc, const char *field);
 

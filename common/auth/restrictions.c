@@ -41,7 +41,7 @@ static const char *text_of(const bson_iter_t *it) {
   return BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, NULL) : "";
 }
 
-static bool check_field(const bson_iter_t *field, struct error *err) {
+[[nodiscard]] static bool check_field(const bson_iter_t *field, struct error *err) {
   const char *name = bson_iter_key(field);
   struct range unused;
   if (strcmp(name, "clientSource") != 0 && strcmp(name, "serverAddress") != 0)

@@ -9,7 +9,8 @@
 
 #include "common/base/error.h"
 
-bool restrictions_check(const bson_t *list, struct error *err); // Checks only that the list is well-formed.
+[[nodiscard]] bool restrictions_check(const bson_t *list,
+                                      struct error *err); // Checks only that the list is well-formed.
 bool restrictions_met(const bson_t *list, const struct sockaddr_storage *client, const struct sockaddr_storage *server);
 
 #endif

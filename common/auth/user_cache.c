@@ -79,7 +79,7 @@ static struct user read_user(struct operation *op, struct arena *a, const char *
   return user;
 }
 
-static bool ask(struct operation *op, struct user_cache *c, const char *id, struct error *err) {
+[[nodiscard]] static bool ask(struct operation *op, struct user_cache *c, const char *id, struct error *err) {
   fiber_end_probe(op->loop); // a lookup reads stored data, which a probe must not do
   uint64_t question = ++c->questions;
   int64_t now = loop_now_ms(op->loop);
@@ -105,7 +105,8 @@ static bool ask(struct operation *op, struct user_cache *c, const char *id, stru
   return true;
 }
 
-static bool ask_again(struct operation *op, struct user_cache *c, struct entry *e, const char *id, struct error *err) {
+[[nodiscard]] static bool ask_again(struct operation *op, struct user_cache *c, struct entry *e, const char *id,
+                                    struct error *err) {
   int64_t deadline_ms = op->deadline_ms;
   int32_t deadline_code = op->deadline_code;
   // Only a router needs a limit, because a member reads its own data.

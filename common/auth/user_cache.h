@@ -21,7 +21,7 @@ void user_cache_invalidate(struct user_cache *c);
 
 // Looks up a user. The result is at most a second old, or current if `fresh` is set. While the lookup fails, the last
 // known state is used. *user is NULL if there is no such user, and it is valid until the next yield.
-bool user_cache_get(struct operation *op, struct user_cache *c, const char *id, bool fresh, const struct user **user,
-                    struct error *err);
+[[nodiscard]] bool user_cache_get(struct operation *op, struct user_cache *c, const char *id, bool fresh,
+                                  const struct user **user, struct error *err);
 
 #endif

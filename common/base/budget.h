@@ -38,7 +38,7 @@ struct budget {
   bool off_loop; // the evaluation runs in the thread pool, where a long step delays no other client
 };
 
-bool budget_look(struct budget *b, struct error *err);
+[[nodiscard]] bool budget_look(struct budget *b, struct error *err);
 
 // Work that this thread has done outside of any budget. The next budget_spend() pays for it.
 extern thread_local volatile size_t budget_debt;
@@ -49,7 +49,7 @@ extern thread_local volatile unsigned budget_ticks;
 void budget_owe(size_t work);
 
 // Spends `work` units, and returns false if the evaluation must stop. A NULL budget has no limit. `err` may be NULL.
-static inline bool budget_spend(struct budget *b, size_t work, struct error *err) {
+[[nodiscard]] static inline bool budget_spend(struct budget *b, size_t work, struct error *err) {
   if (!b) return true;
   b->left -= (int64_t)work;
   if (__builtin_expect(budget_debt != 0, 0)) {
@@ -60,17 +60,18 @@ static inline bool budget_spend(struct budget *b, size_t work, struct error *err
 }
 
 // Calls look() if the round is over, without spending. Use it where a loop has no estimate of its cost.
-static inline bool budget_check(struct budget *b, struct error *err) {
+[[nodiscard]] static inline bool budget_check(struct budget *b, struct error *err) {
   return budget_spend(b, 0, err);
 }
 
 // Works like qsort(), but is stable and spends from the budget. Sorted input takes one pass. Returns false if it is
 // interrupted, and the elements are then in an arbitrary order. The budget keeps failing, so you can discard the result
 // if you or your caller check the budget before using the order.
-bool budget_sort(struct budget *b, void *array, size_t n, size_t size, int (*compare)(const void *a, const void *b),
-                 struct error *err);
+[[nodiscard]] bool budget_sort(struct budget *b, void *array, size_t n, size_t size,
+                               int (*compare)(const void *a, const void *b), struct error *err);
 // Works like budget_sort(), but passes a context to the comparison, as qsort_r() does.
-bool budget_sort_by(struct budget *b, void *array, size_t n, size_t size,
-                    int (*compare)(const void *a, const void *b, void *ctx), void *ctx, struct error *err);
+[[nodiscard]] bool budget_sort_by(struct budget *b, void *array, size_t n, size_t size,
+                                  int (*compare)(const void *a, const void *b, void *ctx), void *ctx,
+                                  struct error *err);
 
 #endif

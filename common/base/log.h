@@ -13,7 +13,7 @@ enum log_severity { LOG_FATAL, LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
 
 // Opens the log file, and truncates it unless `append` is set. If `path` is NULL, the log goes to standard output. An
 // error names the path and the reason.
-bool log_open(const char *path, bool append, struct error *err);
+[[nodiscard]] bool log_open(const char *path, bool append, struct error *err);
 void log_reopen(void); // Opens the same path again after a rotation, which SIGUSR1 requests.
 // Drops the lines that are less severe than `most`. The default is LOG_INFO.
 void log_set_verbosity(enum log_severity most);

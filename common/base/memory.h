@@ -46,7 +46,7 @@ void memory_account_close(struct memory_account *account);
 struct memory_account *memory_charge_to(struct memory_account *account);
 
 // Fails with ExceededMemoryLimit if the current account has exceeded its limit at any time. `err` may be NULL.
-bool memory_check(struct error *err);
+[[nodiscard]] bool memory_check(struct error *err);
 
 // Returns the bytes that the process may use: the machine's memory, or the limit of its control group if that is lower.
 uint64_t memory_of_process(void);

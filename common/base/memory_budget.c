@@ -3,7 +3,7 @@
 
 #include "common/base/memory.h"
 
-static bool check_memory(struct budget *b, struct error *err) {
+[[nodiscard]] static bool check_memory(struct budget *b, struct error *err) {
   return memory_check(err);
 }
 

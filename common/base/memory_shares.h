@@ -33,7 +33,7 @@ enum { FORWARDED_COPIES = 3 };
 // Fails with ExceededMemoryLimit if a small container has no room for this number of further copies of a message or
 // document. Call it before work that cannot stop at a memory check, such as applying a write. It does not yield, and it
 // accepts small sizes at once.
-bool memory_admits(size_t bytes, unsigned copies, struct error *err);
+[[nodiscard]] bool memory_admits(size_t bytes, unsigned copies, struct error *err);
 
 // Makes the allocator return freed memory to the system early if memory is scarce. Call it when the process starts.
 void memory_adapt_allocator(void);

@@ -68,7 +68,8 @@ const char *const *options_list(const struct options *o, const char *name, size_
   return list;
 }
 
-static bool check_value(const struct option *opt, const char *text, const char *where, struct error *err) {
+[[nodiscard]] static bool check_value(const struct option *opt, const char *text, const char *where,
+                                      struct error *err) {
   if (opt->type != OPTION_INT) return true;
   char *end;
   errno = 0;
@@ -82,8 +83,8 @@ static bool check_value(const struct option *opt, const char *text, const char *
 }
 
 // Converts "true", "false", "vvv" or a digit to a level.
-static bool store_level(struct options *o, const struct option *opt, const char *text, const char *where,
-                        struct error *err) {
+[[nodiscard]] static bool store_level(struct options *o, const struct option *opt, const char *text, const char *where,
+                                      struct error *err) {
   size_t letters = strspn(text, (char[]){opt->letter, 0});
   if (!strcmp(text, "true"))
     text = "1";

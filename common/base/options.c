@@ -8,7 +8,7 @@
 #include "common/base/options_internal.h"
 
 // Sets the error for a word that is not an option. `previous` is the option before it, or NULL.
-static bool refuse_word(const char *word, const struct option *previous, struct error *err) {
+[[nodiscard]] static bool refuse_word(const char *word, const struct option *previous, struct error *err) {
   if (previous && strcasestr(previous->name, "password"))
     return error_set(err, ERR_BadValue,
                      "the word after the value of --%s is not an option; a value with spaces needs quotes",
@@ -26,7 +26,7 @@ static bool is_password_option(const char *word) {
   return !strncmp(word, "--", 2) && strcasestr(word, "password");
 }
 
-static bool parse_words(struct options *o, int argc, char **argv, struct error *err) {
+[[nodiscard]] static bool parse_words(struct options *o, int argc, char **argv, struct error *err) {
   const struct option *previous = NULL;
   for (int i = 1; i < argc; i++) {
     const char *word = argv[i];

@@ -47,7 +47,8 @@ const struct option *options_join(struct arena *a, const struct option *first, c
 
 // Parses the arguments without printing anything. An invalid argument fails with BadValue and a message that says what
 // to do. `table` ends with a row whose name is NULL.
-struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv, struct error *err);
+[[nodiscard]] struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv,
+                                            struct error *err);
 
 bool options_has(const struct options *o, const char *name);
 const char *options_string(const struct options *o, const char *name, const char *otherwise);

@@ -28,15 +28,16 @@ static bool given_on_command_line(const struct reader *y, const struct option *o
 }
 
 // The YAML reader does not notice a setting that is repeated in another section, in a list or with another spelling.
-static bool check_unique(struct reader *y, const struct option *opt, const char *key, const char *text,
-                         struct error *err) {
+[[nodiscard]] static bool check_unique(struct reader *y, const struct option *opt, const char *key, const char *text,
+                                       struct error *err) {
   const char *name = opt->type == OPTION_STRING ? option_resolve(y->o->table, opt)->name : key;
   if (opt->type == OPTION_LIST) name = arena_printf(y->o->arena, "%s.%.*s", opt->name, (int)strcspn(text, "="), text);
   return opt->support == OPTION_IGNORED || !map_puts(y->settings, name, y) ||
          error_set(err, ERR_BadValue, "%s: %s is set twice", y->place, name);
 }
 
-static bool store(struct reader *y, const struct option *opt, const char *key, const char *text, struct error *err) {
+[[nodiscard]] static bool store(struct reader *y, const struct option *opt, const char *key, const char *text,
+                                struct error *err) {
   struct arena *a = y->o->arena;
   if (!check_unique(y, opt, key, text, err)) return false;
   if (given_on_command_line(y, option_resolve(y->o->table, opt), text)) return true;
@@ -64,7 +65,7 @@ static const char *match_key(const struct option *opt, const char *path) {
   return !path[n] ? "" : opt->type == OPTION_LIST && path[n] == '.' ? path + n + 1 : NULL;
 }
 
-static bool read_setting(struct reader *y, const char *path, const char *text, struct error *err) {
+[[nodiscard]] static bool read_setting(struct reader *y, const char *path, const char *text, struct error *err) {
   if (!*path)
     return error_set(err, ERR_FailedToParse, "%s has no settings: they are YAML, such as 'net: {port: 27017}'",
                      y->yaml.name);
@@ -82,7 +83,8 @@ static bool read_setting(struct reader *y, const char *path, const char *text, s
   return error_set(err, ERR_BadValue, "%s: unknown setting '%.*s'", y->place, option_quotable_length(path), path);
 }
 
-static bool read_node(struct reader *y, const yaml_node_t *node, const char *path, int depth, struct error *err) {
+[[nodiscard]] static bool read_node(struct reader *y, const yaml_node_t *node, const char *path, int depth,
+                                    struct error *err) {
   struct arena *a = y->o->arena;
   y->place = yaml_text_place(&y->yaml, node);
   if (depth > 8) return error_set(err, ERR_BadValue, "%s: nested too deeply", y->place);
@@ -121,8 +123,8 @@ static bool has_assignments(const char *text) {
   return text[strcspn(text, "=:\n")] == '=';
 }
 
-static bool read_assignment(struct reader *y, const struct option *opt, const char *name, const char *text,
-                            struct error *err) {
+[[nodiscard]] static bool read_assignment(struct reader *y, const struct option *opt, const char *name,
+                                          const char *text, struct error *err) {
   bool repeats_letter = opt->type == OPTION_LEVEL && strcmp(name, opt->name) != 0;
   if (opt->type == OPTION_FLAG || repeats_letter) text = option_boolean_text(text);
   if (repeats_letter && !strcmp(text, "true")) text = name;
@@ -133,7 +135,7 @@ static bool read_assignment(struct reader *y, const struct option *opt, const ch
   return store(y, opt, name, text, err);
 }
 
-static bool read_assignments(struct reader *y, char *text, struct error *err) {
+[[nodiscard]] static bool read_assignments(struct reader *y, char *text, struct error *err) {
   for (size_t number = 1; text; number++) {
     char *line = strsep(&text, "\n");
     line[strcspn(line, "#")] = 0;

@@ -24,7 +24,8 @@ const struct option *option_lookup(const struct option *table, const char *word,
 // Returns the option that `opt` is another spelling of, or `opt` itself.
 const struct option *option_resolve(const struct option *table, const struct option *opt);
 // Validates and stores a value. The text is borrowed. `where` names the option or setting in an error message.
-bool option_store(struct options *o, const struct option *opt, const char *text, const char *where, struct error *err);
+[[nodiscard]] bool option_store(struct options *o, const struct option *opt, const char *text, const char *where,
+                                struct error *err);
 // Records a value that has no effect. The text is borrowed.
 void option_store_inert(struct options *o, const struct option *opt, const char *text);
 // Returns "true" or "false" for the spellings of a boolean that MongoDB accepts outside YAML, and otherwise `text`.
@@ -33,6 +34,6 @@ const char *option_boolean_text(const char *text);
 int option_quotable_length(const char *word);
 
 // Adds the settings of a configuration file that the command line has not given.
-bool options_read_file(struct options *o, const char *file, struct error *err);
+[[nodiscard]] bool options_read_file(struct options *o, const char *file, struct error *err);
 
 #endif

@@ -64,7 +64,7 @@ size_t text_decode(struct text_decoder *d, const char **from, size_t len, char *
 }
 
 // Rewrites the line ends in place, and checks each line.
-static bool finish_lines(const char *name, struct buf *text, enum text_kind kind, struct error *err) {
+[[nodiscard]] static bool finish_lines(const char *name, struct buf *text, enum text_kind kind, struct error *err) {
   size_t line = 1, len = 0;
   bool in_comment = false;
   for (const char *c = buf_str(text), *end = c + text->len; c < end; c++) {

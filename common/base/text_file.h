@@ -17,10 +17,10 @@ enum text_kind {
 
 // Returns the text in the arena, without the byte order mark, and with "\n" for every kind of line end. Returns NULL if
 // the file is unreadable, or has an invalid byte or a zero byte. The error names the file, the line and the cause.
-char *text_file_read(struct arena *a, const char *path, enum text_kind kind, struct error *err);
+[[nodiscard]] char *text_file_read(struct arena *a, const char *path, enum text_kind kind, struct error *err);
 // Does the same for bytes that have been read already. `name` begins the error message.
-char *text_from_bytes(struct arena *a, const char *name, const char *bytes, size_t len, enum text_kind kind,
-                      struct error *err);
+[[nodiscard]] char *text_from_bytes(struct arena *a, const char *name, const char *bytes, size_t len,
+                                    enum text_kind kind, struct error *err);
 // Reads the bytes of a file into the arena and adds a zero byte. Returns NULL and sets errno if that fails.
 [[nodiscard]] const char *file_contents(struct arena *a, const char *path, size_t *len);
 

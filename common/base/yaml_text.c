@@ -16,8 +16,8 @@ static const char *likely_cause(const char *problem, const char *context, const 
   return memchr(text, '\t', len) ? " YAML must be indented with spaces, not tabs." : "";
 }
 
-static bool syntax_error(const struct yaml_text *y, const yaml_parser_t *p, const char *text, size_t len,
-                         struct error *err) {
+[[nodiscard]] static bool syntax_error(const struct yaml_text *y, const yaml_parser_t *p, const char *text, size_t len,
+                                       struct error *err) {
   const char *problem = p->problem ? p->problem : "invalid YAML";
   if (p->error == YAML_READER_ERROR) {
     size_t line = 0;
@@ -45,7 +45,7 @@ static bool load(const struct yaml_text *y, yaml_parser_t *parser, yaml_document
   return true;
 }
 
-static bool check_keys(const struct yaml_text *y, const yaml_node_t *mapping, struct error *err) {
+[[nodiscard]] static bool check_keys(const struct yaml_text *y, const yaml_node_t *mapping, struct error *err) {
   struct map *values = map_new();
   bool ok = true;
   for (const yaml_node_pair_t *p = mapping->data.mapping.pairs.start; ok && p < mapping->data.mapping.pairs.top; p++) {
@@ -60,7 +60,7 @@ static bool check_keys(const struct yaml_text *y, const yaml_node_t *mapping, st
 }
 
 // A # in a value starts no comment, so an invalid byte after it has been let through.
-static bool check_nodes(const struct yaml_text *y, struct error *err) {
+[[nodiscard]] static bool check_nodes(const struct yaml_text *y, struct error *err) {
   for (const yaml_node_t *node = y->document->nodes.start; node < y->document->nodes.top; node++) {
     if (node->type == YAML_MAPPING_NODE && !check_keys(y, node, err)) return false;
     if (yaml_text_scalar(node) && strstr(yaml_text_scalar(node), TEXT_INVALID))

@@ -17,7 +17,7 @@ struct yaml_text {
 
 // Decodes the bytes as text_from_bytes() does, and parses them into y->document and y->root. The caller sets the other
 // fields. Rejects a repeated key and a second document.
-bool yaml_text_parse(struct yaml_text *y, const char *bytes, size_t len, struct error *err);
+[[nodiscard]] bool yaml_text_parse(struct yaml_text *y, const char *bytes, size_t len, struct error *err);
 const yaml_node_t *yaml_text_node(const struct yaml_text *y, int index);
 // Returns "FILE, line N", or the name alone if the text is not a file.
 const char *yaml_text_place(const struct yaml_text *y, const yaml_node_t *node);

@@ -71,18 +71,20 @@ static const struct option *option_named(const char *name) {
   return NULL;
 }
 
-static bool wrong_type(const char *field, const bson_iter_t *at, const char *expected, struct error *err) {
+[[nodiscard]] static bool wrong_type(const char *field, const bson_iter_t *at, const char *expected,
+                                     struct error *err) {
   return error_set(err, ERR_TypeMismatch, "BSON field 'collation.%s' is the wrong type, expected type '%s'", field,
                    expected);
 }
 
-static bool no_such_value(const char *field, const char *value, struct error *err) {
+[[nodiscard]] static bool no_such_value(const char *field, const char *value, struct error *err) {
   return error_set(err, ERR_BadValue, "Enumeration value '%s' for field 'collation.%s' is not a valid value.", value,
                    field);
 }
 
 // Converts a field's value to ICU's constant.
-static bool read_option(struct arena *a, const struct option *o, const bson_iter_t *at, int *out, struct error *err) {
+[[nodiscard]] static bool read_option(struct arena *a, const struct option *o, const bson_iter_t *at, int *out,
+                                      struct error *err) {
   static const UColAttributeValue strengths[] = {UCOL_PRIMARY, UCOL_SECONDARY, UCOL_TERTIARY, UCOL_QUATERNARY,
                                                  UCOL_IDENTICAL};
   bson_iter_t it = *at;
@@ -130,7 +132,7 @@ static bool is_on(const UCollator *c, UColAttribute what) {
 }
 
 // Rejects combinations of options that have no meaning.
-static bool check_together(const UCollator *c, const bson_t *spec, struct arena *a, struct error *err) {
+[[nodiscard]] static bool check_together(const UCollator *c, const bson_t *spec, struct arena *a, struct error *err) {
   UColAttributeValue strength = ucol_getStrength(c);
   if (is_on(c, UCOL_CASE_FIRST) && !is_on(c, UCOL_CASE_LEVEL) && strength < UCOL_TERTIARY) {
     return error_set(err, ERR_BadValue,
@@ -146,8 +148,8 @@ static bool check_together(const UCollator *c, const bson_t *spec, struct arena 
 // Opens the collator for a locale. ICU falls back to the nearest locale for any name, so the name must equal the locale
 // that ICU has chosen.
 // If `substitute` is not NULL, another locale is accepted, and *substitute reports that.
-static UCollator *open_collator(struct arena *a, const char *locale, const bson_t *spec, bool *substitute,
-                                struct error *err) {
+[[nodiscard]] static UCollator *open_collator(struct arena *a, const char *locale, const bson_t *spec, bool *substitute,
+                                              struct error *err) {
   UErrorCode status = U_ZERO_ERROR;
   if (!*locale)
     return error_null(err, ERR_BadValue, "Field 'locale' cannot be the empty string in: %s", doc_text(a, spec));
@@ -175,7 +177,8 @@ static void read_version(struct arena *a, struct collation *c) {
   c->version = arena_printf(a, "ICU %s/%d%s", text, MAX_MARKS, c->substitute ? " substitute" : "");
 }
 
-static bool parse(struct arena *a, const bson_t *spec, bool stored, const struct collation **out, struct error *err) {
+[[nodiscard]] static bool parse(struct arena *a, const bson_t *spec, bool stored, const struct collation **out,
+                                struct error *err) {
   const char *locale = NULL;
   int values[N_OPTIONS];
   bool given[N_OPTIONS] = {false};

@@ -15,16 +15,18 @@ struct collation; // lives as long as its arena
 
 // Parses the `collation` field of `holder`. Sets *out to NULL if the field is absent or names the simple collation.
 // ICU's data is first loaded here. Errors are MongoDB's, such as BadValue, FailedToParse and TypeMismatch.
-bool collation_of(struct arena *a, const bson_t *holder, const struct collation **out, struct error *err);
+[[nodiscard]] bool collation_of(struct arena *a, const bson_t *holder, const struct collation **out, struct error *err);
 
 // Works like collation_of() for the specification itself, which has the form {locale: ...}.
-bool collation_parse(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err);
+[[nodiscard]] bool collation_parse(struct arena *a, const bson_t *spec, const struct collation **out,
+                                   struct error *err);
 
 // Reads the collation of a stored index. If this version of ICU lacks its locale, the call fails, and *out is a substitute
 // with the nearest rules that ICU has. A substitute keeps the index complete. It equals no collation that a query can name.
-bool collation_of_index(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err);
+[[nodiscard]] bool collation_of_index(struct arena *a, const bson_t *spec, const struct collation **out,
+                                      struct error *err);
 // Fails with IncompatibleCollationVersion if `c` is a substitute. `c` may be NULL.
-bool collation_check_available(const struct collation *c, struct error *err);
+[[nodiscard]] bool collation_check_available(const struct collation *c, struct error *err);
 
 // Returns the complete specification, {locale, caseLevel, ... version}, as MongoDB stores it for collections and
 // indexes. `c` must not be NULL.

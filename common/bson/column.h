@@ -12,6 +12,7 @@ struct column_limits {
 
 // Appends each value of the column to `out`, under its row number ("0", "1" and so on). A row without a value is left
 // out. The input need not be trusted. Fails with BadValue if it is malformed or exceeds a limit. Does not yield.
-bool column_decode(const uint8_t *data, size_t len, struct column_limits *limits, bson_t *out, struct error *err);
+[[nodiscard]] bool column_decode(const uint8_t *data, size_t len, struct column_limits *limits, bson_t *out,
+                                 struct error *err);
 
 #endif

@@ -24,7 +24,7 @@ enum {
 
 // Checks that `data` is a well-formed document with valid UTF-8 and a nesting depth of at most DOC_MAX_DEPTH. Fails
 // with InvalidBSON, or with Overflow if it is too deep. Every document from outside the process passes this check once.
-bool doc_validate(const uint8_t *data, size_t len, struct error *err);
+[[nodiscard]] bool doc_validate(const uint8_t *data, size_t len, struct error *err);
 // Returns true if a well-formed document nests at most `depth` levels deep. `depth` must not exceed DOC_MAX_DEPTH. A
 // small document is accepted without being read.
 bool doc_nests_within(const uint8_t *data, size_t len, size_t depth);

@@ -63,7 +63,7 @@ static size_t component_at(const struct field *f) {
 }
 
 // The array is at the part of the path before `end`.
-static bool refuse_hashed_array(const char *path, const char *end, struct error *err) {
+[[nodiscard]] static bool refuse_hashed_array(const char *path, const char *end, struct error *err) {
   return error_set(err, INDEX_HASHED_ARRAY,
                    "Error: hashed indexes do not currently support array values. Found array at path: %.*s",
                    (int)(end - path), path);
@@ -93,7 +93,7 @@ static void settle(struct extraction *x, struct field *f, size_t position) {
   f->stored = stored_value(x->arena, x->collation, v, f->hashed);
 }
 
-static bool add_key(struct extraction *x, struct field *fields, struct error *err) {
+[[nodiscard]] static bool add_key(struct extraction *x, struct field *fields, struct error *err) {
   buf_clear(&x->key);
   for (size_t i = 0; i < x->n_fields; i++) {
     settle(x, &fields[i], i);
@@ -103,7 +103,7 @@ static bool add_key(struct extraction *x, struct field *fields, struct error *er
   return index_keys_add(x->arena, x->out, &x->key, err);
 }
 
-static bool extract(struct extraction *x, const struct field *from, int depth, struct error *err) {
+[[nodiscard]] static bool extract(struct extraction *x, const struct field *from, int depth, struct error *err) {
   struct field fields[KEY_MAX_FIELDS];
   memcpy(fields, from, x->n_fields * sizeof *fields);
   const struct field *expanded = NULL;
@@ -274,7 +274,7 @@ bool index_has_positions(const bson_t *pattern) {
 }
 
 // Checks that the path neither passes through an array nor ends at one.
-static bool is_free_of_arrays(const bson_t *doc, const char *path, struct error *err) {
+[[nodiscard]] static bool is_free_of_arrays(const bson_t *doc, const char *path, struct error *err) {
   bson_t at;
   doc_view(&at, bson_get_data(doc), doc->len);
   for (const char *rest = path; *rest;) {
@@ -289,11 +289,11 @@ static bool is_free_of_arrays(const bson_t *doc, const char *path, struct error 
   return true;
 }
 
-static bool is_clear(const bson_iter_t *at, const char *path, struct error *err);
+[[nodiscard]] static bool is_clear(const bson_iter_t *at, const char *path, struct error *err);
 
 // Checks a path that continues into an array. It follows the index if the component is one that the array has, and
 // otherwise it follows each of the array's documents.
-static bool is_clear_in_array(const bson_t *array, const char *path, struct error *err) {
+[[nodiscard]] static bool is_clear_in_array(const bson_t *array, const char *path, struct error *err) {
   bson_iter_t element;
   size_t len = path_part_length(path, array->len);
   bool by_position = path_part_is_digits(path, len) && doc_get_n(array, path, len, &element);

@@ -30,17 +30,17 @@ struct collation;
 // Computes a document's keys for a pattern such as {a: 1, "b.c": -1, d: "hashed"}. The pattern must not have other
 // types, such as "text" or "2dsphere". Fails with CannotIndexParallelArrays (171), or with Location16766 for an array
 // under a hashed field.
-bool index_keys_of(struct arena *a, const bson_t *pattern, const bson_t *doc, struct index_keys *out,
-                   struct error *err);
+[[nodiscard]] bool index_keys_of(struct arena *a, const bson_t *pattern, const bson_t *doc, struct index_keys *out,
+                                 struct error *err);
 // Works like index_keys_of(), but encodes strings under a collation (collation.h), which may be NULL.
-bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
-                   struct index_keys *out, struct error *err);
+[[nodiscard]] bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
+                                 struct index_keys *out, struct error *err);
 // Adds the keys of index_keys_by() to `out`, which has no keys yet.
-bool index_keys_add_fields(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
-                           struct index_keys *out, struct error *err);
+[[nodiscard]] bool index_keys_add_fields(struct arena *a, const struct collation *c, const bson_t *pattern,
+                                         const bson_t *doc, struct index_keys *out, struct error *err);
 // Copies a key into the list. Every type of index adds its keys with this function. Fails with CannotBuildIndexKeys if
 // the keys exceed INDEX_KEYS_MAX_BYTES.
-bool index_keys_add(struct arena *a, struct index_keys *to, const struct buf *key, struct error *err);
+[[nodiscard]] bool index_keys_add(struct arena *a, struct index_keys *to, const struct buf *key, struct error *err);
 // Returns true if each top-level field that the pattern's paths begin with has the same bytes in both documents, or is
 // missing in both.
 bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y);
@@ -51,7 +51,7 @@ void index_keys_sort(struct index_keys *k);
 // that this function rejects, because they may have been stored before the check existed. Fails with Location16766 for
 // an array under any field of an index that has a hashed field. Fails with Location16746 for an ambiguous path, such as
 // "b.0" in {b: [{"0": 1}]}.
-bool index_takes(const bson_t *pattern, const bson_t *doc, struct error *err);
+[[nodiscard]] bool index_takes(const bson_t *pattern, const bson_t *doc, struct error *err);
 bool index_is_choosy(const bson_t *pattern);     // whether index_takes() can fail
 bool index_has_positions(const bson_t *pattern); // whether a path may name an element of an array: "a.0"
 

@@ -30,7 +30,7 @@ bool path_fits(const char *path, struct error *err) {
   return parts <= DOC_MAX_DEPTH || error_set(err, ERR_Overflow, "FieldPath is too long");
 }
 
-static bool check_part(const char *part, size_t len, struct error *err) {
+[[nodiscard]] static bool check_part(const char *part, size_t len, struct error *err) {
   static const char advice[] =
       "Consider using $getField or $setField for a field path with '.' or '$'. :: caused by :: ";
   if (len == 0) return error_set(err, 15998, "%sFieldPath field names may not be empty strings.", advice);
@@ -131,7 +131,7 @@ bool path_get_single(const bson_t *doc, const char *path, bson_value_t *out, boo
   }
 }
 
-static bool refuse_array(struct error *err) {
+[[nodiscard]] static bool refuse_array(struct error *err) {
   return error_set(err, ERR_ShardKeyNotFound, "Shard key cannot contain array values or array descendants.");
 }
 

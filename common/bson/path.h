@@ -10,11 +10,11 @@
 
 // Checks that a path has at most DOC_MAX_DEPTH components, and fails with Overflow otherwise. Every path of a command
 // passes this check before any code recurses along it.
-bool path_fits(const char *path, struct error *err);
+[[nodiscard]] bool path_fits(const char *path, struct error *err);
 
 // Checks that a path can name a field in expressions, projections and sorts. No component may be empty or begin with
 // '$', except the fields of a DBRef. Fails with Location15998, 16410, 40352, 40353 or Overflow.
-bool path_check(const char *path, struct error *err);
+[[nodiscard]] bool path_check(const char *path, struct error *err);
 
 // Finds the value at a path. It enters an array only through a numeric component. Returns false if the value is
 // missing.
@@ -32,11 +32,11 @@ bool path_each(const bson_t *doc, const char *path, bool (*fn)(void *ctx, const 
 
 // Extracts a shard key or an index key whose paths cross no array. A missing field becomes null if `missing_null` is
 // set, and is a failure otherwise. Fails with ShardKeyNotFound if a path passes through or ends at an array.
-bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern, bool missing_null, bson_t **out,
-                      struct error *err);
+[[nodiscard]] bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern, bool missing_null,
+                                    bson_t **out, struct error *err);
 // Computes the document's encoded value of a shard key. Missing fields count as null.
-bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern, struct shard_point *out,
-                      struct error *err);
+[[nodiscard]] bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern, struct shard_point *out,
+                                    struct error *err);
 
 // Returns the length of the path's first component, but at most `most`. A caller that searches many small documents
 // passes a document's size, which no name in it can reach, so that a long path is not read again for each of them.

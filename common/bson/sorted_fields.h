@@ -7,7 +7,7 @@
 
 // Sorts all documents within the top-level field `name`, at any depth. Arrays and the other fields keep their order.
 // Returns `doc` itself or a copy in `a`. Returns NULL if the budget ends the work. `b` may be NULL.
-const bson_t *doc_sort_within(struct arena *a, const bson_t *doc, const char *name, struct budget *b,
-                              struct error *err);
+[[nodiscard]] const bson_t *doc_sort_within(struct arena *a, const bson_t *doc, const char *name, struct budget *b,
+                                            struct error *err);
 
 #endif

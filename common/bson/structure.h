@@ -5,6 +5,6 @@
 #include "common/base/error.h"
 
 // Works like doc_validate(), but does not examine the contents of string values. err may be NULL.
-bool doc_validate_structure(const uint8_t *data, size_t len, struct error *err);
+[[nodiscard]] bool doc_validate_structure(const uint8_t *data, size_t len, struct error *err);
 
 #endif

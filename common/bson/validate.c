@@ -9,7 +9,7 @@ static uint32_t read_u32(const uint8_t *p) {
   return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
 
-static bool bad(struct error *err, const char *why) {
+[[nodiscard]] static bool bad(struct error *err, const char *why) {
   return error_set(err, ERR_InvalidBSON, "Invalid BSON: %s", why);
 }
 
@@ -46,7 +46,7 @@ struct walk {
 
 // Validates the zero-terminated UTF-8 text at *at, and advances *at past it. Names are short, so a simple loop is the
 // fastest way.
-static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct error *err) {
+[[nodiscard]] static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct error *err) {
   static const uint64_t ONES = UINT64_MAX / 0xFF;
   uint8_t seen = 0;
   size_t zero = *at;
@@ -69,7 +69,8 @@ static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct err
 }
 
 // Skips a string, which consists of an int32 length that counts the final zero, the bytes and that zero.
-static bool skip_string(const uint8_t *data, size_t end, size_t *at, bool checks_text, struct error *err) {
+[[nodiscard]] static bool skip_string(const uint8_t *data, size_t end, size_t *at, bool checks_text,
+                                      struct error *err) {
   if (end - *at < 5) return bad(err, "a string is cut off");
   uint32_t n = read_u32(data + *at);
   if (n < 1 || n > end - *at - 4) return bad(err, "a string's length is out of bounds");
@@ -80,13 +81,13 @@ static bool skip_string(const uint8_t *data, size_t end, size_t *at, bool checks
   return true;
 }
 
-static bool skip_fixed(size_t end, size_t *at, size_t n, struct error *err) {
+[[nodiscard]] static bool skip_fixed(size_t end, size_t *at, size_t n, struct error *err) {
   if (end - *at < n) return bad(err, "a value is cut off");
   *at += n;
   return true;
 }
 
-static bool skip_binary(const uint8_t *data, size_t end, size_t *at, struct error *err) {
+[[nodiscard]] static bool skip_binary(const uint8_t *data, size_t end, size_t *at, struct error *err) {
   if (end - *at < 5) return bad(err, "binary data is cut off");
   uint32_t n = read_u32(data + *at);
   if (n > end - *at - 5) return bad(err, "the length of binary data is out of bounds");
@@ -98,7 +99,7 @@ static bool skip_binary(const uint8_t *data, size_t end, size_t *at, struct erro
 }
 
 // Skips a regex, which consists of the pattern and the options.
-static bool skip_regex(const uint8_t *data, size_t end, size_t *at, struct error *err) {
+[[nodiscard]] static bool skip_regex(const uint8_t *data, size_t end, size_t *at, struct error *err) {
   for (int part = 0; part < 2; part++) {
     if (!skip_cstring(data, end, at, err)) return false;
   }
@@ -141,7 +142,8 @@ static bool open_code_with_scope(struct walk *w, size_t end, const char *name) {
 }
 
 // Skips the value of an element whose type contains no further documents.
-static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at, bool checks_text, struct error *err) {
+[[nodiscard]] static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at, bool checks_text,
+                                     struct error *err) {
   switch (type) {
   case BSON_TYPE_DOUBLE:
   case BSON_TYPE_DATE_TIME:

@@ -142,7 +142,7 @@ static void take_addresses(const struct addrinfo *found, int port, struct addres
 }
 
 // Sets the error of a lookup and returns false. `reason` is NULL after a timeout.
-static bool lookup_failed(struct error *err, const char *host, const char *reason) {
+[[nodiscard]] static bool lookup_failed(struct error *err, const char *host, const char *reason) {
   if (reason)
     (void)error_set(err, ERR_HostNotFound, "Could not find address for %s: %s", host, reason);
   else
@@ -151,8 +151,8 @@ static bool lookup_failed(struct error *err, const char *host, const char *reaso
   return false;
 }
 
-static bool look_up(struct operation *op, const char *host, const char *name, int port, int64_t until_ms,
-                    struct addresses *out, struct error *err) {
+[[nodiscard]] static bool look_up(struct operation *op, const char *host, const char *name, int port, int64_t until_ms,
+                                  struct addresses *out, struct error *err) {
   int rc = 0;
   struct lookup *l = lookup_join(op->loop, name, &rc);
   if (!l) return lookup_failed(err, host, strerror(rc));

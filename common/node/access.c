@@ -33,7 +33,8 @@ static void leave_with_arena(void *arg) {
   node_leave(h->node, &h->access);
 }
 
-static bool enter_hooks(struct request *r, struct arena *a, struct held_access *h, bool write, struct error *err) {
+[[nodiscard]] static bool enter_hooks(struct request *r, struct arena *a, struct held_access *h, bool write,
+                                      struct error *err) {
   struct node *n = h->node;
   if (!n->hooks.enter) return true;
   h->access.inside = r->transaction && transaction_has_namespace(r->transaction, h->access.ns);

@@ -34,7 +34,7 @@
 // Checks that the member's state permits the command. A member that is neither primary nor secondary (starting,
 // recovering or removed) serves no data. A primary that has stalled may have been replaced, so it first confirms its
 // role with a barrier.
-static bool state_allows(struct node *n, const struct request *r, struct error *err) {
+[[nodiscard]] static bool state_allows(struct node *n, const struct request *r, struct error *err) {
   unsigned flags = r->command->flags;
   if (!(flags & (CMD_READ | CMD_WRITE)) || (flags & CMD_ANY_STATE)) return true;
   // Each member has its own "local" database and serves it in any state. An arbiter's oplog is the exception, because
@@ -71,7 +71,7 @@ static bool needs_replica_set(const char *command) {
   return !strncmp(command, "replSet", 7) || !strncmp(command, "_raft", 5) || !strcmp(command, "shardletFault");
 }
 
-static bool member_admits(struct request *r, struct error *err) {
+[[nodiscard]] static bool member_admits(struct request *r, struct error *err) {
   return between_tests_admit(r, err) && maintenance_admit(r, err) && state_allows(request_node(r), r, err) &&
          final_reply_admit(r, err) && ddl_fence_admit(r, err);
 }

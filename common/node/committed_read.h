@@ -13,7 +13,7 @@
 #include "common/node/node.h"
 
 // Waits as the request's read concern requires. Call it before node_enter(). May yield.
-bool committed_read_await(struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool committed_read_await(struct request *r, const char *ns, struct error *err);
 // Returns the time of the view that the read needs, or 0 if it reads the current data. Does not yield.
 uint64_t committed_read_time(const struct request *r, const char *ns);
 

@@ -30,7 +30,7 @@ void concern_limit_finish(struct request *r, bson_t *reply, const struct error *
 // Commits the last changes of a command, like write_commit(). It also succeeds if the client's wait ends early, and then
 // marks the operation as unconfirmed. The caller must therefore not read these changes, and it must end with
 // node_write_concern().
-bool node_commit_last(struct operation *op, struct write *w, bool retryable, struct error *err);
+[[nodiscard]] bool node_commit_last(struct operation *op, struct write *w, bool retryable, struct error *err);
 
 // Kills the waiting operations whose limit the stall has reached. Call it every `period_ms`. Does not yield.
 void concern_limit_tick(struct node *n, struct commit_stall *stall, int64_t period_ms);

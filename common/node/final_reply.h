@@ -24,6 +24,6 @@
 
 // Enforces the rule before a command runs. Fails if a disconnect has killed it, if the wait is interrupted, or if this
 // member steps down. The command has then had no effect. May yield.
-bool final_reply_admit(struct request *r, struct error *err);
+[[nodiscard]] bool final_reply_admit(struct request *r, struct error *err);
 
 #endif

@@ -68,13 +68,14 @@ void node_end_background(struct operation *op, struct node *n); // Interrupts al
 
 // Waits until the read concern is satisfied. It waits for afterClusterTime, and on a primary for a barrier if the level
 // is majority or linearizable.
-bool node_read_concern(struct request *r, struct error *err);
-bool node_await_times(struct request *r, struct error *err); // Performs only the waits for times.
+[[nodiscard]] bool node_read_concern(struct request *r, struct error *err);
+[[nodiscard]] bool node_await_times(struct request *r, struct error *err); // Performs only the waits for times.
 
 // --- access.c: the checks before and after every command on a collection ---
 
 // Performs the version check (hooks.enter). *out lives in `a`, and the access ends when `a` is freed. May yield.
-bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out, struct error *err);
+[[nodiscard]] bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out,
+                              struct error *err);
 // Returns the time of the snapshot that a command reads outside a transaction, or 0 if there is none. The reply reports
 // this time.
 uint64_t node_snapshot_time(const struct request *r, const struct access *x);
@@ -82,34 +83,34 @@ uint64_t node_snapshot_time(const struct request *r, const struct access *x);
 // for a client's local read. Does not yield.
 struct overlay *node_attach_overlay(struct request *r, struct arena *a, struct access *x);
 // Checks that the result of node_enter() still holds. Do not yield between this call and the action that depends on it.
-bool node_still(struct node *n, const struct access *x, bool write, struct error *err);
+[[nodiscard]] bool node_still(struct node *n, const struct access *x, bool write, struct error *err);
 // Ends the access before its arena is freed. A second call does nothing.
 void node_leave(struct node *n, struct access *x);
 // Waits for the request's write concern after a write at log position `index`. A failure is appended to the reply as
 // writeConcernError. Call it last, when no other part of the command can fail.
 void node_write_concern(struct request *r, uint64_t index, bson_t *reply);
 // Refuses namespaces that clients may not write to.
-bool node_writable_namespace(const struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool node_writable_namespace(const struct request *r, const char *ns, struct error *err);
 
 // --- helpers.c ---
 const bson_t *iter_child(struct arena *a,
                          const bson_iter_t *it); // view of an embedded document or array; {} for others
 const bson_t *value_child(struct arena *a, const bson_value_t *v);
 // Reads an optional field that must be a document, or an array if `array` is set. Sets *out to NULL if it is absent.
-bool optional_doc(struct arena *a, const bson_t *doc, const char *field, bool array, const bson_t **out,
-                  struct error *err);
+[[nodiscard]] bool optional_doc(struct arena *a, const bson_t *doc, const char *field, bool array, const bson_t **out,
+                                struct error *err);
 // Reads an optional field that must be a number >= 0.
-bool optional_count(const bson_t *doc, const char *field, int64_t *out, struct error *err);
+[[nodiscard]] bool optional_count(const bson_t *doc, const char *field, int64_t *out, struct error *err);
 // Adds the name of the failed work to the message of an error that a document has caused, and returns false. It leaves
 // the error unchanged if `work` is NULL, or if callers act on the error's code.
-bool failed_during(struct error *err, const char *work);
+[[nodiscard]] bool failed_during(struct error *err, const char *work);
 // Takes a reference to the collection, and releases it when the arena is freed.
 struct collection *collection_hold(struct arena *a, struct collection *c);
 // Returns an arena that is freed with `parent`. Use it for memory that is reset for each row.
 struct arena *arena_child(struct arena *parent);
 
 // --- admission.c: the dispatcher's hooks ---
-bool node_admit(void *daemon, struct request *r, struct error *err);
+[[nodiscard]] bool node_admit(void *daemon, struct request *r, struct error *err);
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err);
 
 // --- replication/hello.c ---

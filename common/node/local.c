@@ -265,8 +265,8 @@ static void place_new(struct node *n, struct write *w, struct spot *s) {
   s->rid = t.c ? collection_next_rid(t.c) : t.k->next_rid++;
 }
 
-static struct spot *take_spot(struct node *n, struct write *w, const char *ns, const bson_value_t *id,
-                              struct error *err) {
+[[nodiscard]] static struct spot *take_spot(struct node *n, struct write *w, const char *ns, const bson_value_t *id,
+                                            struct error *err) {
   use_reserved(n, w);
   struct spot *s = known_spot(n, ns, id);
   if (s) return s;

@@ -123,8 +123,8 @@ static void tick(struct operation *op, void *arg) {
 }
 
 // Runs a command for the session records on the set's primary, which may be another member.
-static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command, const bson_t **reply,
-                              struct error *err) {
+[[nodiscard]] static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command,
+                                            const bson_t **reply, struct error *err) {
   struct node *n = ctx;
   bson_t *answer = arena_bson(op->arena), *hello = arena_bson(op->arena);
   *reply = answer;
@@ -229,14 +229,15 @@ static void hear_signals(void *loop) {
 }
 
 // The store may rebuild indexes for a long time without yielding, and SIGTERM must still end the process.
-static struct store *open_store(struct node *n, const struct store_options *o, struct error *err) {
+[[nodiscard]] static struct store *open_store(struct node *n, const struct store_options *o, struct error *err) {
   breath = (struct breath){.pause = hear_signals, .ctx = n->loop};
   struct store *s = store_open(o, err);
   breath = (struct breath){0};
   return s;
 }
 
-static bool open_data(struct operation *op, struct node *n, const struct node_options *o, struct error *err) {
+[[nodiscard]] static bool open_data(struct operation *op, struct node *n, const struct node_options *o,
+                                    struct error *err) {
   struct store_options store = {.dbpath = options_string(o->options, "dbpath", NULL),
                                 .role = n->program,
                                 .cache_bytes = (size_t)n->store_cache_kb * 1024,
@@ -315,7 +316,7 @@ static void make_private(struct node *n, const struct node_options *o) {
 }
 
 // Prepares the member for its first client. Clients may write to a standalone server as soon as it listens.
-static bool take_role(struct operation *op, struct node *n, const struct options *o, struct error *err) {
+[[nodiscard]] static bool take_role(struct operation *op, struct node *n, const struct options *o, struct error *err) {
   const char *set = repl_set_name(n->repl);
   n->own->standalone = node_is_standalone(o);
   if (n->own->standalone) return standalone_start(op, n->repl, err);

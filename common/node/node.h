@@ -121,7 +121,8 @@ struct node_options {
 
 // Opens the data directory, replays the log and starts to listen. The node is ready when it returns. *n must be zeroed,
 // except for the parameters that the daemon has added. node_stop() shuts the node down cleanly.
-bool node_start(struct operation *op, struct node *n, struct loop *l, const struct node_options *o, struct error *err);
+[[nodiscard]] bool node_start(struct operation *op, struct node *n, struct loop *l, const struct node_options *o,
+                              struct error *err);
 void node_stop(struct operation *op, struct node *n);
 
 // The command tables of every node. A daemon's own tables are searched first, so they can override a command.

@@ -10,7 +10,7 @@
 
 enum { DEFAULT_PORT_SHARD = 27018, DEFAULT_PORT_CONFIG = 27019, MAX_LISTED = 64 };
 
-static bool check_role(const char *program, const struct options *o, struct error *err) {
+[[nodiscard]] static bool check_role(const char *program, const struct options *o, struct error *err) {
   const char *other = !strcmp(program, "configsvr") ? "shardsvr" : "configsvr";
   if (!options_select_role(o, other)) return true;
   return error_set(err, ERR_BadValue, "cannot be a %s: start %s instead", other,

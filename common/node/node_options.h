@@ -6,7 +6,7 @@
 #include "common/base/options.h"
 
 // Fails if a required option is missing, or if the options are invalid for a member.
-bool node_options_check(const char *program, const struct options *o, struct error *err);
+[[nodiscard]] bool node_options_check(const char *program, const struct options *o, struct error *err);
 
 // Returns true on the server of the container image's initialization scripts, which ignores --replSet and its setting.
 bool node_runs_init_scripts(void);

@@ -7,7 +7,7 @@
 // Waits until an entry with time `ts` or later is applied, because only then is the data at `ts` complete.
 // invariant: the wait is for an entry, and not for the clock. The clock does not outlive this primary, so a successor
 // whose clock is behind could otherwise write below a time that was already read.
-static bool wait_for_time(struct request *r, const char *field, uint64_t ts, struct error *err) {
+[[nodiscard]] static bool wait_for_time(struct request *r, const char *field, uint64_t ts, struct error *err) {
   struct node *n = request_node(r);
   if (ts <= n->clock.time) return !ts || repl_wait_applied(r->op, n->repl, ts, err);
   return error_set(err, ERR_InvalidOptions,
@@ -23,7 +23,7 @@ bool node_await_times(struct request *r, struct error *err) {
 
 // All applied data is committed, so a primary only has to confirm that it is still the primary. It skips this for a
 // client that accepts rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
-static bool confirm_committed_read(struct request *r, struct error *err) {
+[[nodiscard]] static bool confirm_committed_read(struct request *r, struct error *err) {
   struct repl *repl = request_node(r)->repl;
   // Announce the commit point first. On a healthy set, the secondaries then report their progress before they confirm
   // the primary.
@@ -33,7 +33,7 @@ static bool confirm_committed_read(struct request *r, struct error *err) {
 
 // MongoDB confirms the primary with a no-op, so the read waits for a delayed voter even if the set is idle. A barrier is
 // cheaper, but it has no time, and committed_read_await() does not wait for it.
-static bool confirm_linearizable_read(struct request *r, struct error *err) {
+[[nodiscard]] static bool confirm_linearizable_read(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   if (!repl_barrier(r->op, n->repl, err)) return false;
   return !majority_point_is_held(n->repl) || repl_reach_time(r->op, n->repl, cluster_clock_tick(&n->clock), err);

@@ -22,13 +22,13 @@ static bool is_shard(struct node *n, struct arena *a) {
   return local_find_id(n, a, "admin.system.version", &id, &doc);
 }
 
-static bool refuse_on_shard(struct request *r, struct error *err) {
+[[nodiscard]] static bool refuse_on_shard(struct request *r, struct error *err) {
   return !is_shard(request_node(r), r->op->arena) || error_set(err, 51301, "'%s' is not supported on shards", r->name);
 }
 
 // --- setting ---
 
-static bool check_read_default(const bson_t *concern, struct error *err) {
+[[nodiscard]] static bool check_read_default(const bson_t *concern, struct error *err) {
   for (bson_iter_t it = doc_iter(concern); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "level") != 0)
       return error_set(err, ERR_BadValue, "The default read concern must have only the field 'level', not '%s'",
@@ -40,7 +40,7 @@ static bool check_read_default(const bson_t *concern, struct error *err) {
   return true;
 }
 
-static bool check_write_default(const bson_t *concern, const bson_t *before, struct error *err) {
+[[nodiscard]] static bool check_write_default(const bson_t *concern, const bson_t *before, struct error *err) {
   bson_iter_t w;
   if (!request_check_write_concern(concern, err)) return false;
   if (bson_empty(concern))

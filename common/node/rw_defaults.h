@@ -10,8 +10,8 @@ struct rw_defaults { // The defaults for requests that specify no concern. Only 
   enum read_level read;
 };
 
-bool set_rw_defaults_run(struct request *r, bson_t *reply, struct error *err);
-bool get_rw_defaults_run(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool set_rw_defaults_run(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool get_rw_defaults_run(struct request *r, bson_t *reply, struct error *err);
 // Builds the reply to getDefaultRWConcern from the document in config.settings. An empty document gives the implicit
 // defaults.
 void rw_defaults_append(const struct node *n, const bson_t *doc, bson_t *reply);

@@ -120,7 +120,7 @@ struct unpacking {
   struct error *err;
 };
 
-static bool malformed(struct error *err) {
+[[nodiscard]] static bool malformed(struct error *err) {
   return error_set(err, ERR_BadValue, "a time-series bucket is malformed or too large");
 }
 
@@ -133,7 +133,8 @@ static bool add_value(struct unpacking *u, size_t row, const char *field, const 
 }
 
 // Appends the values of a field of `data` to `rows`, under their row numbers.
-static bool read_column(bson_iter_t *field, struct column_limits *limits, bson_t *rows, struct error *err) {
+[[nodiscard]] static bool read_column(bson_iter_t *field, struct column_limits *limits, bson_t *rows,
+                                      struct error *err) {
   const bson_value_t *v = bson_iter_value(field);
   if (v->value_type == BSON_TYPE_BINARY && (int)v->value.v_binary.subtype == SUBTYPE_COLUMN)
     return column_decode(v->value.v_binary.data, v->value.v_binary.data_len, limits, rows, err);

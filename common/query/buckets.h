@@ -22,7 +22,7 @@ const bson_t *buckets_pipeline(struct arena *a, const bson_t *options, bool sort
 bool bucket_keeps_meta_order(const bson_t *bucket);
 // Sets *docs to the *n measurements of an uncompressed or compressed bucket, allocated in `a`. Fails with BadValue if
 // the bucket is malformed or too large.
-bool bucket_unpack(struct arena *a, const struct time_series *t, const bson_t *bucket, bson_t ***docs, size_t *n,
-                   struct error *err);
+[[nodiscard]] bool bucket_unpack(struct arena *a, const struct time_series *t, const bson_t *bucket, bson_t ***docs,
+                                 size_t *n, struct error *err);
 
 #endif

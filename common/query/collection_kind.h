@@ -46,7 +46,7 @@ enum collection_kind collection_kind_of(const bson_t *options);
 // Returns a static description of the kind.
 const struct collection_traits *collection_kind_traits(enum collection_kind kind);
 // Returns whether the kind allows the feature. If it does not, sets MongoDB's error for the namespace `ns`.
-bool collection_kind_allows(enum collection_kind kind, enum collection_feature feature, const char *ns,
-                            struct error *err);
+[[nodiscard]] bool collection_kind_allows(enum collection_kind kind, enum collection_feature feature, const char *ns,
+                                          struct error *err);
 
 #endif

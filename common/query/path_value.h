@@ -12,7 +12,7 @@ static inline bool string_has_nul(const bson_value_t *v) {
 }
 
 // Rejects the string `v` as a path if it contains a NUL byte (error 16411).
-static inline bool path_value_check(const bson_value_t *v, struct error *err) {
+[[nodiscard]] static inline bool path_value_check(const bson_value_t *v, struct error *err) {
   return !string_has_nul(v) || error_set(err, 16411, "FieldPath field names may not contain a NUL byte");
 }
 

@@ -335,7 +335,7 @@ static bool mark_adds(struct projection_node *n) {
   return n->adds;
 }
 
-static bool parse_fields(struct parser *p, struct error *err) {
+[[nodiscard]] static bool parse_fields(struct parser *p, struct error *err) {
   for (bson_iter_t it = doc_iter(p->out->spec); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
     if (!add_field(p, p->out->root, path, path, bson_iter_value(&it))) return false;
@@ -351,7 +351,8 @@ static bool parse_fields(struct parser *p, struct error *err) {
   return true;
 }
 
-static struct parser parser_new(struct arena *a, const bson_t *spec, struct variables *vars, struct error *err) {
+[[nodiscard]] static struct parser parser_new(struct arena *a, const bson_t *spec, struct variables *vars,
+                                              struct error *err) {
   struct parser p = {.arena = a, .vars = vars, .err = err};
   p.out = arena_zalloc(a, sizeof *p.out);
   p.out->root = arena_zalloc(a, sizeof *p.out->root);
@@ -398,7 +399,7 @@ struct projection *projection_parse_add(struct arena *a, const bson_t *spec, str
   return parse_fields(&p, err) ? p.out : NULL;
 }
 
-static bool add_unset(bson_t *fields, const bson_value_t *path, struct error *err) {
+[[nodiscard]] static bool add_unset(bson_t *fields, const bson_value_t *path, struct error *err) {
   if (string_has_nul(path)) return error_set(err, 9527900, "a path of $unset may not contain a NUL byte");
   return bson_append_int32(fields, path->value.v_utf8.str, -1, 0);
 }

@@ -49,16 +49,17 @@ struct projection_node *projection_child(const struct projection_node *n, const 
 
 // Works like projection_apply(), but takes the unchanged fields from `passed_on`, which is `doc` or a part of it. *out
 // lives in `scratch`. If `too_deep` is not NULL, it is set if a changed field exceeds DOC_MAX_RESULT_DEPTH.
-bool projection_build(const struct projection *p, struct arena *scratch, const bson_t *doc, const bson_t *passed_on,
-                      const bson_t **out, bool *too_deep, struct error *err);
+[[nodiscard]] bool projection_build(const struct projection *p, struct arena *scratch, const bson_t *doc,
+                                    const bson_t *passed_on, const bson_t **out, bool *too_deep, struct error *err);
 
 // Parses the specification of $addFields or $set.
-struct projection *projection_parse_add(struct arena *a, const bson_t *spec, struct variables *vars, struct error *err);
+[[nodiscard]] struct projection *projection_parse_add(struct arena *a, const bson_t *spec, struct variables *vars,
+                                                      struct error *err);
 // Parses the specification of $project, with the pipeline's variables.
-struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,
-                                          struct error *err);
+[[nodiscard]] struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,
+                                                        struct error *err);
 // Parses the argument of $unset, which is a name or an array of names.
-struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct variables *vars,
-                                          struct error *err);
+[[nodiscard]] struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec,
+                                                        struct variables *vars, struct error *err);
 
 #endif

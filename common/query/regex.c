@@ -64,7 +64,7 @@ static void regex_free(void *arg) {
   if (r->jit) jit_patterns--;
 }
 
-static bool parse_options(const char *options, uint32_t *flags, struct error *err) {
+[[nodiscard]] static bool parse_options(const char *options, uint32_t *flags, struct error *err) {
   *flags = PCRE2_UTF;
   for (const char *o = options; *o; o++) {
     switch (*o) {
@@ -245,7 +245,7 @@ static int search_without_backtracking(struct regex *r, const char *text, size_t
 }
 
 // Converts a result of PCRE2 to the result of regex_search().
-static int conclude(int rc, struct budget *b, struct error *err) {
+[[nodiscard]] static int conclude(int rc, struct budget *b, struct error *err) {
   if (rc >= 0) return 1;
   if (rc == PCRE2_ERROR_NOMATCH) return 0;
   // A stored text that is not valid UTF-8 matches nothing.

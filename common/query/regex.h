@@ -12,7 +12,8 @@ struct regex;
 
 // Compiles a pattern into memory that the arena owns. `options` consists of the letters "imsxu". Fails with
 // Location51091 for an invalid pattern, and with Location51108 for invalid options.
-struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, const char *options, struct error *err);
+[[nodiscard]] struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, const char *options,
+                                          struct error *err);
 
 // Prevents the compilation to machine code, which reaches PCRE2's limits on other texts. The result of a search then does
 // not depend on the number of earlier searches. Call it before the first search.
@@ -22,11 +23,12 @@ void regex_keep_interpreted(struct regex *r);
 // and 0 for none. Returns -1 if the search has backtracked too much (Location51156), or if the budget has ended it with
 // its own error. `b` may be NULL. Searches with one regex must not overlap, either on two threads or while one of them
 // yields.
-int regex_search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b, struct error *err);
+[[nodiscard]] int regex_search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b,
+                               struct error *err);
 
 // Decides whether a text matches, with the results of regex_search(). If backtracking reaches its limit, a second
 // algorithm decides for most patterns. The groups are undefined afterwards.
-int regex_test(struct regex *r, const char *text, size_t len, struct budget *b, struct error *err);
+[[nodiscard]] int regex_test(struct regex *r, const char *text, size_t len, struct budget *b, struct error *err);
 
 // After a successful search, regex_group() gives the offsets of group i in the text, where group 0 is the whole match.
 // It returns false if the group did not take part in the match.

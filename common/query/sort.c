@@ -10,7 +10,8 @@
 #include "common/bson/path.h"
 #include "common/query/values.h"
 
-static bool parse_direction(struct arena *a, const bson_iter_t *at, bool *descending, int *kind, struct error *err) {
+[[nodiscard]] static bool parse_direction(struct arena *a, const bson_iter_t *at, bool *descending, int *kind,
+                                          struct error *err) {
   bson_iter_t it = *at;
   const bson_value_t *v = bson_iter_value(&it);
   if (value_is_doc(v)) {

@@ -16,12 +16,12 @@ struct sort;
 
 // Parses a copy of the pattern. The caller must handle {$natural: 1} and {$natural: -1}. Fails with Location15974 or
 // Location15975 for a direction other than 1 and -1.
-struct sort *sort_parse(struct arena *a, const bson_t *spec, struct error *err);
+[[nodiscard]] struct sort *sort_parse(struct arena *a, const bson_t *spec, struct error *err);
 const bson_t *sort_pattern(const struct sort *s);
 // Sets the source of the pattern's {$meta: ...} values. Fails with Location40218 if the source lacks a kind. Without
 // this call, the sort reads the metadata that the shards have written into the documents (metadata_write()).
 struct metadata;
-bool sort_describe_by(struct sort *s, struct metadata *m, struct error *err);
+[[nodiscard]] bool sort_describe_by(struct sort *s, struct metadata *m, struct error *err);
 bool sort_begins_with_score(const struct sort *s);            // whether its first field is the text score
 bool sort_by_metadata(const struct sort *s);                  // whether any field is a $meta
 void sort_collate(struct sort *s, const struct collation *c); // how it compares strings (common/bson/collation.h)
@@ -33,7 +33,7 @@ void sort_key_append(const struct sort *s, const bson_t *doc, struct buf *to);
 // Does the same for a document that no sort or index has accepted yet. Fails with BadValue for parallel arrays. Fails
 // with SORT_AMBIGUOUS_PATH, but still appends a key, if a path names both a position and a field in an array.
 enum { SORT_AMBIGUOUS_PATH = 16746 };
-bool sort_key_append_checked(const struct sort *s, const bson_t *doc, struct buf *to, struct error *err);
+[[nodiscard]] bool sort_key_append_checked(const struct sort *s, const bson_t *doc, struct buf *to, struct error *err);
 // Appends the key of an array's element, for $sortArray and $push. An array inside the element is compared as a whole.
 void sort_element_key_append(const struct sort *s, const bson_value_t *element, struct buf *to);
 // A document's key as values, in the form of `$sortKey` that shards send to routers: [v1, v2, ...].
@@ -49,12 +49,12 @@ struct sorter *sorter_new(struct arena *a, const struct sort *s, size_t limit);
 void sorter_keep_metadata(struct sorter *x, struct metadata *m);
 // Adds a copy of the document. Its errors include BadValue ("cannot sort with keys that are parallel arrays"), and
 // Location16746 for a path such as "a.0" that names both an element and a field of another element.
-bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err);
+[[nodiscard]] bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err);
 // Adds a document under the caller's own key. Such a sorter needs no sort pattern.
-bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err);
+[[nodiscard]] bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err);
 // Returns true if a sorter with a limit is full and would drop every document whose key begins with `prefix`.
 bool sorter_excludes(const struct sorter *x, struct key prefix);
-bool sorter_finish(struct sorter *x, struct budget *b, struct error *err); // `b` may be NULL.
+[[nodiscard]] bool sorter_finish(struct sorter *x, struct budget *b, struct error *err); // `b` may be NULL.
 const bson_t *sorter_next(struct sorter *x);   // NULL at the end; stable for equal keys; valid until the next call
 struct key sorter_key(const struct sorter *x); // Returns the key of that document.
 
@@ -63,6 +63,6 @@ struct key sorter_key(const struct sorter *x); // Returns the key of that docume
 // before sorter_next().
 void sorter_spill_to(struct sorter *x, struct spill *s);
 bool sorter_has_work(const struct sorter *x);
-bool sorter_work(struct sorter *x, struct error *err); // does nothing when there is none
+[[nodiscard]] bool sorter_work(struct sorter *x, struct error *err); // does nothing when there is none
 
 #endif

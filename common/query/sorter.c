@@ -81,7 +81,8 @@ static size_t entry_bytes(const struct entry *e) {
   return sizeof *e + e->key_len + e->value_len;
 }
 
-static bool add_entry(struct sorter *x, struct key key, struct key doc, const bson_t *metadata, struct error *err) {
+[[nodiscard]] static bool add_entry(struct sorter *x, struct key key, struct key doc, const bson_t *metadata,
+                                    struct error *err) {
   size_t value_len = doc.len + (metadata ? metadata->len : 0);
   struct entry e = {memory_resize(NULL, key.len + value_len), key_prefix(key), (uint32_t)key.len, (uint32_t)value_len,
                     x->arrived++};
@@ -106,7 +107,7 @@ void sorter_keep_metadata(struct sorter *x, struct metadata *m) {
   x->metadata = metadata_asked(m) ? m : NULL;
 }
 
-static bool add_document(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool add_document(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
   struct key bytes = {bson_get_data(doc), doc->len};
   if (!x->metadata) return add_entry(x, key, bytes, NULL, err);
   __attribute__((cleanup(bson_destroy))) bson_t metadata = BSON_INITIALIZER;
@@ -114,7 +115,7 @@ static bool add_document(struct sorter *x, struct key key, const bson_t *doc, st
   return add_entry(x, key, bytes, &metadata, err);
 }
 
-static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
   buf_clear(&x->key);
   return sort_key_append_checked(x->sort, doc, &x->key, err);
 }
@@ -142,7 +143,7 @@ bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct e
   return x->bytes <= x->spill->memory || spill_begin(x->spill, err);
 }
 
-static bool sort_entries(struct sorter *x, struct budget *b, struct error *err) {
+[[nodiscard]] static bool sort_entries(struct sorter *x, struct budget *b, struct error *err) {
   return budget_sort(b, x->entries, x->n, sizeof *x->entries, compare_entries, err);
 }
 
@@ -183,7 +184,7 @@ void sorter_spill_to(struct sorter *x, struct spill *s) {
   x->spill = s;
 }
 
-static bool write_run(struct sorter *x, struct error *err) {
+[[nodiscard]] static bool write_run(struct sorter *x, struct error *err) {
   if (!x->runs) x->runs = runs_new(x->arena, x->spill);
   if (!sort_entries(x, x->spill->budget, err)) return false;
   for (size_t i = 0; i < x->n; i++) {
@@ -197,7 +198,7 @@ static bool write_run(struct sorter *x, struct error *err) {
   return true;
 }
 
-static bool read_block(struct sorter *x, struct error *err) {
+[[nodiscard]] static bool read_block(struct sorter *x, struct error *err) {
   if (x->n) release(&x->entries[x->n - 1]);
   x->n = x->next = x->bytes = 0;
   for (x->state = MERGING; x->bytes < spill_block_bytes(x->spill); x->merged++) {

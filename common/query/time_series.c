@@ -64,7 +64,7 @@ static const struct bucketing *preset(const char *granularity) {
   return NULL;
 }
 
-static bool check_field(const char *where, bool with_names, bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_field(const char *where, bool with_names, bson_iter_t *it, struct error *err) {
   const char *name = bson_iter_key(it);
   bool granularity = !strcmp(name, "granularity");
   bool text = granularity || (with_names && (!strcmp(name, "timeField") || !strcmp(name, "metaField")));
@@ -84,8 +84,8 @@ static bool check_field(const char *where, bool with_names, bson_iter_t *it, str
 }
 
 // Checks the fields of the option. `spec` becomes a view of it.
-static bool read_option(const char *where, bool with_names, const bson_iter_t *option, bson_t *spec,
-                        struct error *err) {
+[[nodiscard]] static bool read_option(const char *where, bool with_names, const bson_iter_t *option, bson_t *spec,
+                                      struct error *err) {
   iter_doc(spec, option);
   if (!BSON_ITER_HOLDS_DOCUMENT(option))
     return error_set(err, ERR_TypeMismatch, "BSON field '%s.timeseries' is the wrong type '%s', expected type 'object'",
@@ -101,7 +101,7 @@ static struct bucketing bucketing_of(const bson_t *spec) {
 }
 
 // Validates the combination of bucketing options and fills in the defaults.
-static bool complete(struct bucketing *b, struct error *err) {
+[[nodiscard]] static bool complete(struct bucketing *b, struct error *err) {
   if (!b->granularity && (b->span || b->rounding))
     return b->span == b->rounding ||
            error_set(err, ERR_InvalidOptions,
@@ -131,13 +131,13 @@ static const bson_t *make_option(struct arena *a, const struct time_series *t, c
   return out;
 }
 
-static bool check_name(const char *option, const char *name, struct error *err) {
+[[nodiscard]] static bool check_name(const char *option, const char *name, struct error *err) {
   return (*name && *name != '$' && !strchr(name, '.')) ||
          error_set(err, ERR_InvalidOptions,
                    "'%s' must be a top-level field and must not be empty, begin with '$' or contain a '.'", option);
 }
 
-static bool check_names(const char *where, const struct time_series *t, struct error *err) {
+[[nodiscard]] static bool check_names(const char *where, const struct time_series *t, struct error *err) {
   if (!t->time_field)
     return error_set(err, ERR_IDLFailedToParse, "BSON field '%s.timeseries.timeField' is missing but a required field",
                      where);
@@ -291,8 +291,8 @@ bool time_series_check_find_and_modify(const bson_t *command, bool retryable, st
 
 // --- indexes and shard keys ---
 
-static bool check_index_field(const struct time_series *t, const bson_t *spec, const bson_iter_t *field,
-                              struct error *err) {
+[[nodiscard]] static bool check_index_field(const struct time_series *t, const bson_t *spec, const bson_iter_t *field,
+                                            struct error *err) {
   const char *path = bson_iter_key(field), *type = BSON_ITER_HOLDS_UTF8(field) ? bson_iter_utf8(field, NULL) : NULL;
   bool time = !strcmp(path, t->time_field);
   if (type && !strcmp(type, "text"))

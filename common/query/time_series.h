@@ -33,24 +33,26 @@ int64_t time_series_hash(const struct time_series *t, const bson_t *doc);
 
 // Validates the field `timeseries` of `holder`, which is a command or a stage. `where` is its name in error messages.
 // Sets *out to the option with its defaults, allocated in `a`, or to NULL if the field is missing or null.
-bool time_series_parse(struct arena *a, const char *where, const bson_t *holder, const bson_t **out, struct error *err);
+[[nodiscard]] bool time_series_parse(struct arena *a, const char *where, const bson_t *holder, const bson_t **out,
+                                     struct error *err);
 // Applies the field `timeseries` of a collMod command to *options, which are those of a time series collection.
-bool time_series_modify(struct arena *a, const bson_t *command, const bson_t **options, struct error *err);
+[[nodiscard]] bool time_series_modify(struct arena *a, const bson_t *command, const bson_t **options,
+                                      struct error *err);
 // Returns the interval to which MongoDB rounds the start of a bucket. `options` are those of a time series collection.
 int64_t time_series_rounding_seconds(const bson_t *options);
 // Returns whether a collection's options contain exactly this result of time_series_parse().
 bool time_series_matches(const bson_t *options, const bson_t *parsed);
 
 // Checks that a document has a date in its time field.
-bool time_series_check_measurement(const struct time_series *t, const bson_t *doc, struct error *err);
+[[nodiscard]] bool time_series_check_measurement(const struct time_series *t, const bson_t *doc, struct error *err);
 // Checks that an update selects and changes only the meta field. `change` is NULL for a pipeline.
-bool time_series_check_update(const struct time_series *t, const bson_t *filter, const bson_t *change, bool multi,
-                              bool upsert, struct error *err);
+[[nodiscard]] bool time_series_check_update(const struct time_series *t, const bson_t *filter, const bson_t *change,
+                                            bool multi, bool upsert, struct error *err);
 // Checks the restrictions on findAndModify of a time series. `command` is the command's body.
-bool time_series_check_find_and_modify(const bson_t *command, bool retryable, struct error *err);
+[[nodiscard]] bool time_series_check_find_and_modify(const bson_t *command, bool retryable, struct error *err);
 // Checks the type and the options of an index specification.
-bool time_series_check_index(const struct time_series *t, const bson_t *spec, struct error *err);
+[[nodiscard]] bool time_series_check_index(const struct time_series *t, const bson_t *spec, struct error *err);
 // Checks that a shard key consists of meta fields, optionally followed by the time field.
-bool time_series_check_shard_key(const struct time_series *t, const bson_t *key, struct error *err);
+[[nodiscard]] bool time_series_check_shard_key(const struct time_series *t, const bson_t *key, struct error *err);
 
 #endif

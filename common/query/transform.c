@@ -13,7 +13,7 @@ struct transform {
   const char *stage;
 };
 
-static bool needs_document(const char *stage, const bson_value_t *spec, int code, struct error *err) {
+[[nodiscard]] static bool needs_document(const char *stage, const bson_value_t *spec, int code, struct error *err) {
   if (value_is_doc(spec)) return true;
   return error_set(err, code, "%s specification stage must be an object, got %s", stage, type_name(spec->value_type));
 }
@@ -21,36 +21,36 @@ static bool needs_document(const char *stage, const bson_value_t *spec, int code
 typedef bool parse_stage(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
                          struct error *err);
 
-static bool parse_project(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
-                          struct error *err) {
+[[nodiscard]] static bool parse_project(struct arena *a, struct transform *t, const bson_value_t *spec,
+                                        struct variables *vars, struct error *err) {
   if (!value_is_doc(spec)) return error_set(err, 15969, "$project specification must be an object");
   const bson_t *doc = VALUE_DOC(spec);
   t->projection = projection_parse_stage(a, doc, vars, err);
   return t->projection || (err && err->code == 51272 ? false : error_prefix(err, "Invalid $project"));
 }
 
-static bool parse_add(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
-                      struct error *err) {
+[[nodiscard]] static bool parse_add(struct arena *a, struct transform *t, const bson_value_t *spec,
+                                    struct variables *vars, struct error *err) {
   if (!needs_document(t->stage, spec, 40272, err)) return false;
   const bson_t *doc = VALUE_DOC(spec);
   t->projection = projection_parse_add(a, doc, vars, err);
   return t->projection || error_prefix(err, "Invalid %s", t->stage);
 }
 
-static bool parse_unset(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
-                        struct error *err) {
+[[nodiscard]] static bool parse_unset(struct arena *a, struct transform *t, const bson_value_t *spec,
+                                      struct variables *vars, struct error *err) {
   t->projection = projection_parse_unset(a, spec, vars, err);
   return t->projection || error_prefix(err, "Invalid $unset");
 }
 
-static bool parse_replace_with(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
-                               struct error *err) {
+[[nodiscard]] static bool parse_replace_with(struct arena *a, struct transform *t, const bson_value_t *spec,
+                                             struct variables *vars, struct error *err) {
   t->root = expression_parse(a, spec, vars, err);
   return t->root != NULL;
 }
 
-static bool parse_replace_root(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
-                               struct error *err) {
+[[nodiscard]] static bool parse_replace_root(struct arena *a, struct transform *t, const bson_value_t *spec,
+                                             struct variables *vars, struct error *err) {
   bson_iter_t it;
   if (!needs_document("$replaceRoot", spec, 40229, err)) return false;
   if (!value_iter(spec, &it) || !bson_iter_next(&it)) {
@@ -98,8 +98,8 @@ const struct projection *transform_projection(const struct transform *t) {
   return t->projection;
 }
 
-static bool replace_root(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
-                         struct error *err) {
+[[nodiscard]] static bool replace_root(const struct transform *t, struct arena *scratch, const bson_t *doc,
+                                       const bson_t **out, struct error *err) {
   bson_value_t v;
   if (!expression_eval(t->root, scratch, doc, &v, err)) return false;
   if (!value_is_doc(&v)) {

@@ -16,7 +16,7 @@ struct date_zone {
 
 // Finds a zone by its name. The first request for a named zone reads its file from the database, without yielding.
 // Fails with the code 40485 if there is no such zone, and with NonExistentPath if there is no database.
-bool date_zone_named(const char *name, struct date_zone *out, struct error *err);
+[[nodiscard]] bool date_zone_named(const char *name, struct date_zone *out, struct error *err);
 
 // A zone file that is embedded in the program.
 struct builtin_zone {

@@ -321,7 +321,7 @@ static bool ask_for_office(struct operation *op, struct repl *r) {
   return err.code != ERR_ExceededTimeLimit;
 }
 
-static bool step_up(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool step_up(struct operation *op, struct repl *r, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + 2 * (int64_t)r->election.timeout_ms;
   bool timed_out = false;
   while (r->election.electable && r->role.state == MEMBER_SECONDARY && loop_now_ms(op->loop) < end &&
@@ -342,7 +342,7 @@ bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {
 
 // --- stepping down ---
 
-static bool await_progress(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool await_progress(struct operation *op, struct repl *r, struct error *err) {
   bool timed_out = false;
   return event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) || timed_out;
 }
@@ -356,7 +356,7 @@ static bool expects_successor(const struct repl *r, int64_t waited_ms) {
 
 // Waits until a successor has caught up, but not beyond the loop time `end_ms`. Returns at once if no member would take
 // over. A member with a steady lag catches up only when the writes stop, so a long wait holds them back.
-static bool await_catch_up(struct operation *op, struct repl *r, int64_t end_ms, struct error *err) {
+[[nodiscard]] static bool await_catch_up(struct operation *op, struct repl *r, int64_t end_ms, struct error *err) {
   WAITING(op, replication, "a secondary to catch up");
   int64_t begun = loop_now_ms(op->loop);
   bool ok = true;
@@ -370,7 +370,8 @@ static bool await_catch_up(struct operation *op, struct repl *r, int64_t end_ms,
   return ok;
 }
 
-static bool hand_over(struct operation *op, struct repl *r, uint64_t term, int64_t within_ms, struct error *err) {
+[[nodiscard]] static bool hand_over(struct operation *op, struct repl *r, uint64_t term, int64_t within_ms,
+                                    struct error *err) {
   int64_t end = loop_now_ms(op->loop) + within_ms;
   if (within_ms) caught_up_require_all(r);
   while (r->role.leading == term && loop_now_ms(op->loop) < end) {

@@ -84,7 +84,8 @@ static void list_voters(const struct repl *r, struct electorate *e) {
   }
 }
 
-static bool majority_admits(const struct repl *r, enum space_level needed, unsigned megabytes, struct error *err) {
+[[nodiscard]] static bool majority_admits(const struct repl *r, enum space_level needed, unsigned megabytes,
+                                          struct error *err) {
   struct electorate e;
   list_voters(r, &e);
   if (!space_lacks_majority(e.voters, e.n, needed)) return true;

@@ -17,7 +17,7 @@ bool full_disk_refuses(const struct repl *r, const struct consensus_message *m);
 enum space_level full_disk_level(const struct repl *r); // Returns this member's own level.
 // Fails with OutOfDiskSpace unless this primary and a majority have the level `needed`, which is SPACE_FOR_DELETES or
 // SPACE_FOR_WRITES. `err` may be NULL. Does not yield.
-bool full_disk_admits(const struct repl *r, enum space_level needed, struct error *err);
+[[nodiscard]] bool full_disk_admits(const struct repl *r, enum space_level needed, struct error *err);
 // Returns true if this primary lacks space, and a successor with space would accept more writes.
 bool full_disk_favors_transfer(const struct repl *r);
 // Appends `lowDiskSpace` to a reply of replSetGetStatus if this member has too little space to accept writes.

@@ -8,7 +8,7 @@
 #include "common/repl/stall.h"
 #include "common/store/files/freeze.h"
 
-static bool await_end_of_pause(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool await_end_of_pause(struct operation *op, struct repl *r, struct error *err) {
   for (uint64_t term = r->role.leading; r->pause.requested || (r->pause.disk_full && term);) {
     WAITING(op, fsyncLock, r->pause.requested ? "fsyncUnlock" : "free disk space");
     if (!r->pause.requested) waiting.kind = WAITS_diskSpace;
@@ -20,7 +20,7 @@ static bool await_end_of_pause(struct operation *op, struct repl *r, struct erro
 }
 
 // After a successful handover, the caller finds that this member is not primary, so its write can be retried elsewhere.
-static bool await_handover(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool await_handover(struct operation *op, struct repl *r, struct error *err) {
   WAITING(op, primary, "a secondary to catch up and take over");
   while (r->catch_up.holds_writes)
     if (!event_wait(op, &r->pause.resumed, err)) return false;
@@ -35,7 +35,7 @@ bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) 
 }
 
 // Waits until a leader has applied the writes that it has already proposed, so that they get their replies first.
-static bool drain(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool drain(struct operation *op, struct repl *r, struct error *err) {
   overlay_release(r);
   for (uint64_t last = consensus_last(r->consensus); r->role.leading && r->apply.index < last;)
     if (!event_wait(op, &r->progressed, err)) return false;

@@ -14,11 +14,11 @@
 
 // Begins a pause, after waiting for the end of any other pause. Fails with NotPrimaryOrSecondary if the member's data
 // is not complete.
-bool repl_pause(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool repl_pause(struct operation *op, struct repl *r, struct error *err);
 void repl_resume(struct repl *r); // Ends the pause. Any fiber may call it, but it must precede repl_stop().
 // Yields only in a pause, or on a primary that is stalled (stall.h), has a full disk or waits for its successor. May fail
 // with InterruptedDueToReplStateChange if the primary steps down meanwhile.
-bool repl_await_resume(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool repl_await_resume(struct operation *op, struct repl *r, struct error *err);
 // Returns true if the member was primary when the current pause began.
 bool repl_paused_in_office(const struct repl *r);
 

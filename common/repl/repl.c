@@ -82,7 +82,8 @@ static bool awaits_initiation(const struct opening *o, const char *set_name) {
          consensus_lone_voter(&o->found.state, (uint64_t)doc_i64(o->identity, "id", 0));
 }
 
-static bool check_identity(const struct opening *o, const struct repl_options *options, struct error *err) {
+[[nodiscard]] static bool check_identity(const struct opening *o, const struct repl_options *options,
+                                         struct error *err) {
   const char *set = stored_set(o);
   if (!strcmp(options->set_name, STANDALONE_SET) || awaits_initiation(o, options->set_name)) return true;
   if (*set && strcmp(set, options->set_name) != 0)

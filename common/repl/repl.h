@@ -64,8 +64,8 @@ struct repl_hooks {
 
 // Opens and replays the log, and joins the replica set if there is a configuration. Fails if the directory belongs to
 // another set or if the log is damaged.
-struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_options *o, const struct repl_hooks *h,
-                        struct error *err);
+[[nodiscard]] struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_options *o,
+                                      const struct repl_hooks *h, struct error *err);
 // Takes a snapshot, stops replicating and closes the log. Pending proposals fail with ShutdownInProgress. Close the
 // server first, because no operation may still have a struct write.
 void repl_stop(struct operation *op, struct repl *r);
@@ -85,26 +85,27 @@ const bson_t *repl_config(const struct repl *r);
 void repl_hello(const struct repl *r, bson_t *reply);
 void repl_status(const struct repl *r, bson_t *reply); // Appends the reply of replSetGetStatus.
 struct optime repl_last_applied(const struct repl *r);
-bool repl_wait_primary(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool repl_wait_primary(struct operation *op, struct repl *r, struct error *err);
 // Confirms that this member is still primary, by committing an entry that is proposed after the call. A following read
 // is therefore not stale. The only voter of a set proposes no entry, so earlier proposals may still be unapplied when
 // it returns.
-bool repl_barrier(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool repl_barrier(struct operation *op, struct repl *r, struct error *err);
 // Waits until the member has applied the log up to time `ts`, for afterClusterTime.
-bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
+[[nodiscard]] bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
 // Waits until an entry after `index` is applied. The caller gets `index` from repl_last_applied(). Returns false
 // without an error at `until_ms`, which is in loop time.
-bool repl_await_news(struct operation *op, struct repl *r, uint64_t index, int64_t until_ms, struct error *err);
+[[nodiscard]] bool repl_await_news(struct operation *op, struct repl *r, uint64_t index, int64_t until_ms,
+                                   struct error *err);
 void repl_tell_news(struct repl *r); // Wakes the callers of repl_await_news() without a new entry.
 // Implements appendOplogNote. On a primary, it ensures that an entry with time `ts` or later is applied.
-bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
+[[nodiscard]] bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
 // Waits for the write concern {w, j, wtimeout} of the entry at `index`. w: 1 is already satisfied. So is "majority",
 // unless a client requests it in a set with an arbiter.
 // Larger numbers, tag sets {tag: n} and the names in settings.getLastErrorModes can wait. On failure, err is the
 // writeConcernError: WriteConcernFailed (64) after wtimeout, UnsatisfiableWriteConcern (100) if the set has too few
 // members, or UnknownReplWriteConcern (79).
-bool repl_wait_write_concern(struct operation *op, struct repl *r, uint64_t index, const bson_t *write_concern,
-                             struct error *err);
+[[nodiscard]] bool repl_wait_write_concern(struct operation *op, struct repl *r, uint64_t index,
+                                           const bson_t *write_concern, struct error *err);
 
 // --- Administration ---
 //
@@ -114,47 +115,52 @@ void repl_identity(const struct repl *r, bson_t *reply);
 // member requests this before it compares the logs, which an election would make outdated. Does not yield.
 void repl_suspend(struct repl *r);
 // Initiates the set. An empty configuration creates a set with only this member.
-bool repl_initiate(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
-bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *config, bool force, struct error *err);
+[[nodiscard]] bool repl_initiate(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
+[[nodiscard]] bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *config, bool force,
+                                 struct error *err);
 // Transfers the leadership to a secondary that has caught up, and waits up to `catch_up_seconds` for one. The member
 // then stands in no election for `seconds`. If no secondary catches up and `force` is not set, it stays primary and
 // fails with ExceededTimeLimit.
-bool repl_step_down(struct operation *op, struct repl *r, int64_t seconds, int64_t catch_up_seconds, bool force,
-                    struct error *err);
-bool repl_freeze(struct repl *r, int64_t seconds, struct error *err);
+[[nodiscard]] bool repl_step_down(struct operation *op, struct repl *r, int64_t seconds, int64_t catch_up_seconds,
+                                  bool force, struct error *err);
+[[nodiscard]] bool repl_freeze(struct repl *r, int64_t seconds, struct error *err);
 // Makes this member primary, by a leadership transfer or an immediate election. Fails with CommandFailed otherwise.
-bool repl_step_up(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool repl_step_up(struct operation *op, struct repl *r, struct error *err);
 // Implements _raftHandOver, by which repl_step_up() requests a transfer from the primary.
-bool repl_hand_over_to(struct repl *r, uint64_t id, struct error *err);
+[[nodiscard]] bool repl_hand_over_to(struct repl *r, uint64_t id, struct error *err);
 // Enters or leaves maintenance mode. In that mode a secondary replicates, but it reports RECOVERING, serves no reads
 // and stands in no election. The calls nest, so each entry needs its own exit.
-bool repl_maintenance(struct repl *r, bool begin, struct error *err);
+[[nodiscard]] bool repl_maintenance(struct repl *r, bool begin, struct error *err);
 // Overrides the amount of log that is kept for lagging members.
-bool repl_resize_log(struct operation *op, struct repl *r, uint64_t bytes, struct error *err);
+[[nodiscard]] bool repl_resize_log(struct operation *op, struct repl *r, uint64_t bytes, struct error *err);
 // Implements _raftBootstrap, which adds this member to a set that another member has initiated. It is idempotent.
-bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, struct error *err);
+[[nodiscard]] bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, struct error *err);
 // Implements _raftStream, which turns a connection into a carrier of Raft messages (consensus/transport.c).
-bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, struct error *err);
+[[nodiscard]] bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, struct error *err);
 // Implement _initialSyncBegin, _initialSyncRead and _initialSyncEnd, by which another member copies this member's data
 // (members/initial_sync.h).
-bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err);
-bool repl_copy_read(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err);
-bool repl_copy_end(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err);
+[[nodiscard]] bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply,
+                                   struct error *err);
+[[nodiscard]] bool repl_copy_read(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply,
+                                  struct error *err);
+[[nodiscard]] bool repl_copy_end(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply,
+                                 struct error *err);
 // repl_read_summary() reads the facts about a directory's log that the store needs. Pass it as store_options.read_log.
 struct log_summary;
-bool repl_read_summary(const char *dbpath, struct log_summary *out, struct error *err);
+[[nodiscard]] bool repl_read_summary(const char *dbpath, struct log_summary *out, struct error *err);
 // Calls fn for each entry from index `from` on, until fn returns false. local.oplog.rs and change streams use it. It
 // reads the log in the thread pool.
-bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
-                   bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
-                   struct error *err);
+[[nodiscard]] bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
+                                 bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
+                                 struct error *err);
 // Like repl_read_log(), but for one applied entry. It may be called from within fn.
-bool repl_read_entry(struct operation *op, struct repl *r, uint64_t index,
-                     bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
-                     struct error *err);
+[[nodiscard]] bool repl_read_entry(struct operation *op, struct repl *r, uint64_t index,
+                                   bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
+                                   struct error *err);
 // Finds the index of the first entry with time `ts` or later, or the index after the last applied entry if there is
 // none. Fails with ChangeStreamHistoryLost if entries of that time may have been compacted away.
-bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t *index, struct error *err);
+[[nodiscard]] bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t *index,
+                                  struct error *err);
 void repl_log_bounds(const struct repl *r, uint64_t *first, uint64_t *last);
 // Returns the current size of the log, and the size at which it is compacted.
 void repl_log_bytes(const struct repl *r, uint64_t *bytes, uint64_t *most);

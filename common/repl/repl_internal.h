@@ -276,7 +276,8 @@ void repl_end_jobs(struct operation *op, struct repl *r); // Kills these fibers 
 
 // --- repl.c ---
 // Starts Raft from the durable `state`, and starts the member's background fibers.
-bool repl_join(struct operation *op, struct repl *r, const struct consensus_state *state, struct error *err);
+[[nodiscard]] bool repl_join(struct operation *op, struct repl *r, const struct consensus_state *state,
+                             struct error *err);
 
 // --- drive.c ---
 uint64_t drive_now(void); // Returns the monotonic time in ms that Raft's events carry.
@@ -309,13 +310,14 @@ struct identity { // the identity of the process at an address
 };
 // Queries a host that a configuration of this set names. Fails if it does not reply, is in another set, or is in this
 // set under another name.
-bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
+[[nodiscard]] bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out,
+                                struct error *err);
 // Returns true if the replicaSetId in another member's message `told` is this set's, or if either side has none. Two
 // sets can have the same name, and their logs can have entries with the same index and term. Only the id therefore
 // keeps one set from continuing the log of another.
-bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
+[[nodiscard]] bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
 // Returns true if the process with this instance is not in `m` yet. Otherwise `err` names both of its hosts.
-bool identity_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
+[[nodiscard]] bool identity_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
 // Stores this member's identity in the log's notes. `joining` means that the member does not have all of its data yet.
 void identity_note(struct repl *r, bool joining);
 
@@ -330,8 +332,8 @@ bool membership_expects_soon(const struct repl *r, const struct members *joining
 // --- reconfig.c ---
 // Waits until Raft counts the votes as the configuration does, and for a limited time for the members in `joining`. Fails
 // if this member no longer leads in `term`. May yield.
-bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term, const struct members *joining,
-                          struct error *err);
+[[nodiscard]] bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term,
+                                        const struct members *joining, struct error *err);
 
 // --- removal.c ---
 void removal_start(struct repl *r);
@@ -340,8 +342,8 @@ void removal_start(struct repl *r);
 // Implements replSetReconfig with force on a member that is not primary. `given` is the user's document, and `config`
 // is its normalized form, which this function changes. If this member has become primary meanwhile, the function sets
 // *is_primary and does nothing else.
-bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, bson_t *config, bool *is_primary,
-                     struct error *err);
+[[nodiscard]] bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, bson_t *config,
+                                   bool *is_primary, struct error *err);
 // Appends the fields that a forced reconfiguration needs to the reply to _isSelf.
 void survivors_describe(const struct repl *r, bson_t *reply);
 // These functions examine another member's reply to _isSelf. The first returns true if that member belongs to the
@@ -350,8 +352,8 @@ bool survivors_may_join(const struct repl *r, const bson_t *told);
 bool survivors_left_behind(const struct repl *r, const bson_t *told);
 // Sends the forced configuration to a member of the former set, if that member may join.
 void survivors_tell(struct operation *op, struct repl *r, const char *host, uint64_t id);
-bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, const bson_t *config,
-                      struct error *err); // Handles the request of survivors_tell().
+[[nodiscard]] bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, const bson_t *config,
+                                    struct error *err); // Handles the request of survivors_tell().
 // Adopts a forced configuration, which gives the set a new id.
 void survivors_adopt(struct repl *r, const bson_t *config);
 

@@ -17,6 +17,6 @@ void repl_retire(struct operation *op, struct repl *r);
 bool repl_withdraw(struct operation *op, struct repl *r, int64_t end_ms, bool votes);
 // If this member is the primary of a set with other members, waits until one of them has caught up. Fails with
 // ExceededTimeLimit after `ms`. May yield.
-bool repl_await_successor(struct operation *op, struct repl *r, int64_t ms, struct error *err);
+[[nodiscard]] bool repl_await_successor(struct operation *op, struct repl *r, int64_t ms, struct error *err);
 
 #endif

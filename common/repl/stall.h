@@ -15,6 +15,6 @@
 bool repl_is_stalled(const struct repl *r);
 // Waits for the end of a stall, and does not yield if there is none. Fails if the operation is interrupted, and with
 // InterruptedDueToReplStateChange if the member steps down. repl_await_resume() and write_wait() include this wait.
-bool repl_await_stall(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool repl_await_stall(struct operation *op, struct repl *r, struct error *err);
 
 #endif

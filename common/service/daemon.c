@@ -56,7 +56,7 @@ struct process {
 
 static bool restarts; // the process executes itself again after the shutdown
 
-static bool write_pid_file(struct process *p, struct error *err) {
+[[nodiscard]] static bool write_pid_file(struct process *p, struct error *err) {
   const char *path = options_string(p->options, "pidfilepath", NULL);
   if (!path) return true;
   FILE *f = fopen(path, "we");

@@ -157,7 +157,7 @@ struct writer {
 };
 
 // Runs a command from BCON_NEW(), and frees it.
-static bool run(const struct writer *w, bson_t *command, struct error *err) {
+[[nodiscard]] static bool run(const struct writer *w, bson_t *command, struct error *err) {
   const bson_t *reply;
   bson_t failures, first;
   bool ok = w->call(w->op, w->ctx, command, &reply, err);
@@ -188,9 +188,10 @@ static void add_upsert(const struct writer *w, struct bson_array *statements, co
   bson_array_add(statements, statement);
 }
 
-static bool write_all(const struct writer *w, const struct due *d, const char *command, const char *list,
-                      void (*add)(const struct writer *w, struct bson_array *statements, const uint8_t lsid[16]),
-                      struct error *err) {
+[[nodiscard]] static bool write_all(const struct writer *w, const struct due *d, const char *command, const char *list,
+                                    void (*add)(const struct writer *w, struct bson_array *statements,
+                                                const uint8_t lsid[16]),
+                                    struct error *err) {
   for (size_t i = 0; i < d->n;) {
     arena_reset(w->op->arena);
     struct bson_array statements = {.bson = arena_bson(w->op->arena)};
@@ -203,7 +204,7 @@ static bool write_all(const struct writer *w, const struct due *d, const char *c
 
 // Creates the TTL index. This is repeated at each refresh, because the collection is created with its first record, and
 // it may have been dropped since.
-static bool ensure_index(const struct writer *w, struct error *err) {
+[[nodiscard]] static bool ensure_index(const struct writer *w, struct error *err) {
   return run(w,
              BCON_NEW("createIndexes", SESSIONS_COLLECTION, "indexes", "[", "{", "key", "{", "lastUse", BCON_INT32(1),
                       "}", "name", "lsidTTLIndex", "expireAfterSeconds", BCON_INT32(TIMEOUT_MINUTES * 60), "}", "]"),
@@ -212,7 +213,7 @@ static bool ensure_index(const struct writer *w, struct error *err) {
 
 // Deletes records before it writes any, because a session may be used again after it has ended. A failed delete is not
 // retried, because the TTL index removes the record eventually.
-static bool write_records(const struct writer *w, int64_t used_since_ms, struct error *err) {
+[[nodiscard]] static bool write_records(const struct writer *w, int64_t used_since_ms, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct logical_sessions *s = w->sessions;
   struct due ended = {.arena = a}, used = {.arena = a, .used_since_ms = used_since_ms};

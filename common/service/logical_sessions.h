@@ -19,8 +19,8 @@ struct logical_sessions *logical_sessions_new(struct parameters *p); // adds log
 void logical_sessions_free(struct logical_sessions *s);              // NULL is allowed
 
 // Records that the request has just used this session. Fails with TooManyLogicalSessions.
-bool logical_sessions_use(struct logical_sessions *s, const struct request *r, const uint8_t lsid[16],
-                          struct error *err);
+[[nodiscard]] bool logical_sessions_use(struct logical_sessions *s, const struct request *r, const uint8_t lsid[16],
+                                        struct error *err);
 // Returns the time since the session's last use, or INT64_MAX if the session has ended.
 int64_t logical_sessions_idle_ms(const struct logical_sessions *s, const uint8_t lsid[16]);
 // Forgets a session, or all sessions if `lsid` is NULL.
@@ -41,7 +41,7 @@ void logical_sessions_keep_records(struct operation *op, struct logical_sessions
                                    void *ctx);
 
 // Sets the error for $listSessions on any collection other than config.system.sessions, and returns false.
-bool sessions_only_there(struct error *err);
+[[nodiscard]] bool sessions_only_there(struct error *err);
 
 void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]); // field: {id, uid}
 // Appends startSession's reply.

@@ -10,12 +10,12 @@
 
 // --- the plan cache, which does not exist here ---
 
-static bool plan_cache_clear_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool plan_cache_clear_run(struct request *r, bson_t *reply, struct error *err) {
   return request_needs_collection(r, err);
 }
 
 // Implements the `features` command, which always reports that scripts use UTF-8.
-static bool features_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool features_run(struct request *r, bson_t *reply, struct error *err) {
   bson_oid_t id;
   bson_oid_init(&id, NULL);
   BCON_APPEND(reply, "js", "{", "utf8", BCON_BOOL(true), "}");
@@ -23,7 +23,7 @@ static bool features_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool set_feature_version_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool set_feature_version_run(struct request *r, bson_t *reply, struct error *err) {
   enum { INVALID_VERSION = 4926900, NOT_CONFIRMED = 7369100 };
   const char *version;
   if (!request_required_str(r, r->name, &version, err)) return false;

@@ -44,7 +44,7 @@ static void append_names(bson_t *reply) {
   BCON_APPEND(reply, "names", "[", "global", "startupWarnings", "]");
 }
 
-static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
   const char *name;
   if (!request_required_str(r, r->name, &name, err)) return false;
   if (!strcmp(name, "*")) {
@@ -98,7 +98,7 @@ void network_status_append(const struct server *s, bson_t *reply) {
 
 // --- the process ---
 
-static bool ping_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool ping_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
@@ -110,7 +110,7 @@ static void append_version_array(bson_t *reply) {
               BCON_INT32(0), "]");
 }
 
-static bool build_info_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool build_info_run(struct request *r, bson_t *reply, struct error *err) {
   bson_t *modules = arena_bson(r->op->arena);
   BSON_APPEND_UTF8(reply, "version", shardlet_version);
   BSON_APPEND_UTF8(reply, "gitVersion", shardlet_own_version);
@@ -158,7 +158,7 @@ static void append_system(const struct utsname *u, bson_t *reply) {
   bson_append_document_end(reply, child);
 }
 
-static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct utsname u = {0};
   (void)uname(&u);
@@ -179,7 +179,7 @@ static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool whats_my_uri_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool whats_my_uri_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_UTF8(reply, "you", r->conn ? connection_remote(r->conn) : "");
   return true;
 }
@@ -204,7 +204,7 @@ void command_line_append(const struct options *o, const char *role, bson_t *repl
 }
 
 // A client on Docker's host arrives from the gateway, so it may stop a daemon as it may inject any other fault.
-static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
   if (!loop_security(r->op->loop)->access_control && !faults_are_allowed() &&
       !client_is_local(r, &(struct sockaddr_storage){0}))
     return error_set(err, ERR_Unauthorized,
@@ -214,7 +214,7 @@ static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool log_rotate_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool log_rotate_run(struct request *r, bson_t *reply, struct error *err) {
   log_reopen();
   return true;
 }
@@ -231,7 +231,7 @@ static void rotate(void *arg) {
   OPENSSL_thread_stop(); // Free OpenSSL's state for this thread now, because the pool's threads outlive the library.
 }
 
-static bool rotate_certificates_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool rotate_certificates_run(struct request *r, bson_t *reply, struct error *err) {
   struct rotation x = {loop_security(r->op->loop)->tls, err};
   if (!x.tls) return true; // MongoDB also succeeds if TLS is off
   op_run_in_pool(r->op, rotate, &x);
@@ -240,7 +240,7 @@ static bool rotate_certificates_run(struct request *r, bson_t *reply, struct err
   return x.ok || error_prefix(err, "The certificates stay as they were");
 }
 
-static bool requests_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool requests_run(struct request *r, bson_t *reply, struct error *err) {
   request_log_reply(r->op->loop, r->body, reply);
   return true;
 }

@@ -50,7 +50,7 @@ void quiesce_mode_append_state(bson_t *reply) {
 
 // The cluster's daemons and tools may still connect. Replication, a router's cursors and `shardlet status` would
 // otherwise depend on the connections that happen to be open.
-static bool check_hello(struct request *r, const struct topology *topology, struct error *err) {
+[[nodiscard]] static bool check_hello(struct request *r, const struct topology *topology, struct error *err) {
   if (!is_on || (client_is_daemon(r) && doc_has(r->body, "client"))) return true;
   (void)error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   bson_t *extra = arena_bson(r->op->arena);
@@ -64,7 +64,7 @@ bool quiesce_mode_await_topology(struct request *r, struct topology *topology, s
   return check_hello(r, topology, err) && topology_await(r, topology, err) && check_hello(r, topology, err);
 }
 
-static bool read_period(const struct request *r, int64_t *ms, struct error *err) {
+[[nodiscard]] static bool read_period(const struct request *r, int64_t *ms, struct error *err) {
   bson_iter_t it;
   if (doc_get(r->body, "timeoutSecs", &it) && !iter_is_number(&it))
     return error_set(err, ERR_TypeMismatch, "BSON field 'shutdown.timeoutSecs' is the wrong type, expected a number");

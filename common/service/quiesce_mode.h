@@ -27,10 +27,10 @@ bool quiesce_mode_is_on(void);
 // Appends `quiescing` in quiesce mode, and also `signaled` if a signal has begun the shutdown. Does not yield.
 void quiesce_mode_append_state(bson_t *reply);
 // Works like topology_await(), but fails with ShutdownInProgress in quiesce mode. Call it after client_note().
-bool quiesce_mode_await_topology(struct request *r, struct topology *topology, struct error *err);
+[[nodiscard]] bool quiesce_mode_await_topology(struct request *r, struct topology *topology, struct error *err);
 
 // Implements the command shutdown with realisticFailures. If the shutdown begins, the client gets no reply, and its
 // connection closes at the end of the period.
-bool quiesce_mode_shutdown_command(struct request *r, struct error *err);
+[[nodiscard]] bool quiesce_mode_shutdown_command(struct request *r, struct error *err);
 
 #endif

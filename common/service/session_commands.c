@@ -14,7 +14,7 @@ void session_commands_init(const struct session_hooks *daemon_hooks) {
 }
 
 // Reads the ids of a command such as {killSessions: [{id: UUID}, ...]}.
-static bool session_ids_of(const struct request *r, session_id **ids, size_t *n, struct error *err) {
+[[nodiscard]] static bool session_ids_of(const struct request *r, session_id **ids, size_t *n, struct error *err) {
   bson_iter_t it = r->first, one;
   *n = 0;
   if (!BSON_ITER_HOLDS_ARRAY(&it)) {
@@ -63,12 +63,12 @@ static void forget(const struct request *r, const uint8_t lsid[16]) {
   logical_sessions_forget(hooks->sessions(r), lsid);
 }
 
-static bool start_session(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool start_session(struct request *r, bson_t *reply, struct error *err) {
   session_append_new(reply);
   return true;
 }
 
-static bool refresh_sessions(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool refresh_sessions(struct request *r, bson_t *reply, struct error *err) {
   session_id *ids;
   size_t n;
   if (hooks->refresh) hooks->refresh(r, reply);
@@ -78,7 +78,7 @@ static bool refresh_sessions(struct request *r, bson_t *reply, struct error *err
   return true;
 }
 
-static bool end_sessions(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool end_sessions(struct request *r, bson_t *reply, struct error *err) {
   session_id *ids;
   size_t n;
   if (!session_ids_of(r, &ids, &n, err)) return false;
@@ -91,7 +91,7 @@ static bool end_sessions(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool kill_sessions(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool kill_sessions(struct request *r, bson_t *reply, struct error *err) {
   session_id *ids;
   size_t n;
   if (!session_ids_of(r, &ids, &n, err)) return false;
@@ -103,7 +103,7 @@ static bool kill_sessions(struct request *r, bson_t *reply, struct error *err) {
   return n == 0 || !hooks->forward_kill || hooks->forward_kill(r, err);
 }
 
-static bool kill_all_sessions(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool kill_all_sessions(struct request *r, bson_t *reply, struct error *err) {
   session_operations_kill(r, NULL);
   forget(r, NULL);
   return !hooks->forward_kill || hooks->forward_kill(r, err);

@@ -19,8 +19,8 @@ void topology_append(const struct topology *t, bson_t *reply) {
   bson_append_document_end(reply, doc);
 }
 
-static bool parse(const struct request *r, bson_oid_t *process, int64_t *counter, int64_t *ms, bool *given,
-                  struct error *err) {
+[[nodiscard]] static bool parse(const struct request *r, bson_oid_t *process, int64_t *counter, int64_t *ms,
+                                bool *given, struct error *err) {
   bson_iter_t version, wait;
   *given = doc_get(r->body, "topologyVersion", &version);
   bool has_wait = doc_get(r->body, "maxAwaitTimeMS", &wait);

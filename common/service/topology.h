@@ -20,6 +20,6 @@ void topology_append(const struct topology *t, bson_t *reply);
 // Waits as the request's topologyVersion and maxAwaitTimeMS ask, and returns at once if both are absent. Fails with the
 // code 31368 if only one is present, with TypeMismatch (14) or BadValue (2) for an invalid value, and with the
 // operation's error if it is killed.
-bool topology_await(struct request *r, struct topology *t, struct error *err);
+[[nodiscard]] bool topology_await(struct request *r, struct topology *t, struct error *err);
 
 #endif

@@ -41,7 +41,7 @@ struct list {
   size_t n, cap;
 };
 
-static bool keep(void *ctx, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool keep(void *ctx, const bson_t *doc, struct error *err) {
   struct list *l = ctx;
   ARENA_PUSH(l->arena, l->docs, l->n, l->cap, doc_copy(l->arena, doc));
   return true;
@@ -57,8 +57,8 @@ bool catalog_find(struct operation *op, struct replica_set *config, const char *
   return true;
 }
 
-static bool find_by_id(struct operation *op, struct replica_set *config, const char *collection, const char *id,
-                       bool confirm_empty, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool find_by_id(struct operation *op, struct replica_set *config, const char *collection,
+                                     const char *id, bool confirm_empty, const bson_t **doc, struct error *err) {
   bson_t *filter = doc_of_str(op->arena, "_id", id);
   struct list l = {.arena = op->arena};
   struct catalog_query q = {.collection = collection, .filter = filter, .limit = 1, .confirm_empty = confirm_empty};
@@ -77,7 +77,7 @@ struct chunk_list { // all chunks read so far, in order of lastmod
   uint64_t placed_at; // the latest onCurrentShardSince
 };
 
-static bool add_chunk(void *ctx, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool add_chunk(void *ctx, const bson_t *doc, struct error *err) {
   struct chunk_list *l = ctx;
   if (l->n == l->cap) l->chunks = array_grow(l->chunks, &l->cap, l->n + 1, sizeof *l->chunks);
   bson_t min, max; // only the encoding of min is kept, because a million documents take 160 MB
@@ -131,8 +131,9 @@ static void drop_superseded(struct chunk_list *l) {
   l->n = kept;
 }
 
-static bool read_chunks(struct operation *op, struct replica_set *config, const struct collection_type *coll,
-                        uint64_t since, struct chunk_list *l, struct error *err) {
+[[nodiscard]] static bool read_chunks(struct operation *op, struct replica_set *config,
+                                      const struct collection_type *coll, uint64_t since, struct chunk_list *l,
+                                      struct error *err) {
   bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena), from;
   doc_append_uuid(filter, "uuid", coll->uuid);
   bson_append_document_begin(filter, "lastmod", -1, &from);
@@ -160,8 +161,9 @@ static void build_map(void *arg) {
 }
 
 // Builds the map from the chunks. `known` is a map of the same generation to update, or NULL.
-static struct chunk_map *make_map(struct operation *op, const struct collection_type *coll,
-                                  const struct chunk_map *known, struct chunk_list *l, struct error *err) {
+[[nodiscard]] static struct chunk_map *make_map(struct operation *op, const struct collection_type *coll,
+                                                const struct chunk_map *known, struct chunk_list *l,
+                                                struct error *err) {
   struct build_job job = {coll, known, l, NULL, {0}};
   // Building a large table takes a second, which would block the event loop, so it runs in the thread pool. An update
   // stays on the loop's thread, because it is fast and shares blocks with maps that are in use there.
@@ -174,8 +176,8 @@ static struct chunk_map *make_map(struct operation *op, const struct collection_
   return job.result;
 }
 
-static struct chunk_map *load_map(struct operation *op, struct replica_set *config, struct routing *r,
-                                  struct error *err) {
+[[nodiscard]] static struct chunk_map *load_map(struct operation *op, struct replica_set *config, struct routing *r,
+                                                struct error *err) {
   const struct collection_type *coll = &r->collection;
   // Separate from the operation's arena, because it may become large.
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -217,8 +219,8 @@ static void read_branch(struct operation *op, size_t i, void *ctx) {
 }
 
 // Returns the chunk map for the collection document that was read, or NULL on failure.
-static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p, struct routing *r, bool *incremental,
-                                   struct error *err) {
+[[nodiscard]] static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p, struct routing *r,
+                                                 bool *incremental, struct error *err) {
   const struct collection_type *coll = &r->collection;
   *incremental = p->known && same_generation(p->known, coll);
   if (!*incremental) return load_map(op, p->config, r, err);
@@ -230,7 +232,8 @@ static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p
 
 // Unsharding in place changes the row and the chunks without a new epoch (shardd/ranges/merge.c). If the row was read
 // before that change and the chunks after it, the table would stay sharded, because no later version corrects it.
-static bool confirm_sharded(struct operation *op, struct parallel_read *p, struct routing *r, struct error *err) {
+[[nodiscard]] static bool confirm_sharded(struct operation *op, struct parallel_read *p, struct routing *r,
+                                          struct error *err) {
   const bson_t *row;
   bson_oid_t epoch;
   if (r->collection.unsplittable || chunk_map_count(r->chunks) > 1 || chunk_map_key(r->chunks)->hashed != 0)
@@ -241,7 +244,8 @@ static bool confirm_sharded(struct operation *op, struct parallel_read *p, struc
   return true;
 }
 
-static struct routing *routing_of(struct operation *op, struct parallel_read *p, bool *incremental, struct error *err) {
+[[nodiscard]] static struct routing *routing_of(struct operation *op, struct parallel_read *p, bool *incremental,
+                                                struct error *err) {
   if (!p->row_read) {
     *err = p->row_error;
     return NULL;
@@ -256,8 +260,8 @@ static struct routing *routing_of(struct operation *op, struct parallel_read *p,
 }
 
 // Makes one attempt to load the table. Fails with IncompatibleShardingMetadata if the documents are inconsistent.
-static struct routing *load_once(struct operation *op, struct replica_set *config, const char *ns,
-                                 struct routing *known, bool *incremental, struct error *err) {
+[[nodiscard]] static struct routing *load_once(struct operation *op, struct replica_set *config, const char *ns,
+                                               struct routing *known, bool *incremental, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct parallel_read p = {.config = config, .ns = ns, .known = known && known->tracked ? known : NULL};
   p.newer.arena = a;

@@ -27,20 +27,22 @@ void routing_unref(struct routing *r);
 // Loads a routing table that includes every change committed before this call. The caller owns a reference to *out. If
 // `known` has the current generation, only the chunks from its version on are read, and *incremental is set. `known` may
 // be NULL. If a concurrent change makes the result inconsistent, the read is attempted up to three times.
-bool catalog_load_routing(struct operation *op, struct replica_set *config, const char *ns, struct routing *known,
-                          struct routing **out, bool *incremental, struct error *err);
+[[nodiscard]] bool catalog_load_routing(struct operation *op, struct replica_set *config, const char *ns,
+                                        struct routing *known, struct routing **out, bool *incremental,
+                                        struct error *err);
 // Applies a commit to `known`, which must have the version that preceded the commit. `row` and `chunks` are the documents
 // of config.collections and config.chunks from the commit's reply. Fails if they do not form a valid table.
-bool catalog_routing_after(const struct routing *known, const bson_t *row, const bson_t *chunks, struct routing **out,
-                           struct error *err);
+[[nodiscard]] bool catalog_routing_after(const struct routing *known, const bson_t *row, const bson_t *chunks,
+                                         struct routing **out, struct error *err);
 // Reads a document of config.databases. Clears *exists if there is none.
-bool catalog_load_database(struct operation *op, struct replica_set *config, const char *db, struct database_type *out,
-                           bool *exists, struct error *err);
-bool catalog_load_shards(struct operation *op, struct replica_set *config, struct shard_type **out, size_t *n,
-                         struct error *err);
+[[nodiscard]] bool catalog_load_database(struct operation *op, struct replica_set *config, const char *db,
+                                         struct database_type *out, bool *exists, struct error *err);
+[[nodiscard]] bool catalog_load_shards(struct operation *op, struct replica_set *config, struct shard_type **out,
+                                       size_t *n, struct error *err);
 // Runs a find on a collection of the database `config`, and reads all its batches.
-bool catalog_find(struct operation *op, struct replica_set *config, const char *collection, const bson_t *filter,
-                  const bson_t *sort, int64_t limit, const bson_t ***docs, size_t *n, struct error *err);
+[[nodiscard]] bool catalog_find(struct operation *op, struct replica_set *config, const char *collection,
+                                const bson_t *filter, const bson_t *sort, int64_t limit, const bson_t ***docs,
+                                size_t *n, struct error *err);
 
 // Writes a document to config.changelog, or to config.actionlog if `what` is an event of the balancer. A failure is only
 // logged. `shard` is the name of the caller's shard, or "config".
@@ -57,24 +59,25 @@ void shard_registry_free(struct shard_registry *g);
 // Returns NULL if the name is not in the loaded list. Does not yield.
 struct replica_set *shard_registry_find(const struct shard_registry *g, const char *shard);
 // Reloads the list if the name is unknown. Fails with ShardNotFound (70) if it is still unknown.
-struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
-                                       struct error *err);
+[[nodiscard]] struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
+                                                     struct error *err);
 // Returns the monitor for a connection string, even if that replica set is no longer a shard.
-struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err);
+[[nodiscard]] struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err);
 // Appends the state of the config servers and of each shard that is being monitored, for connPoolStats.
 void shard_registry_append_status(const struct shard_registry *g, bson_t *out);
-bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err);
+[[nodiscard]] bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err);
 // Like shard_registry_reload(), but transfers the list only if a shard was added or removed.
-bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err);
+[[nodiscard]] bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err);
 // Returns all shards, sorted by name. If `reload` is set, it reloads the list first.
-bool shard_registry_all(struct operation *op, struct shard_registry *g, bool reload, struct shard_type **out, size_t *n,
-                        struct error *err);
+[[nodiscard]] bool shard_registry_all(struct operation *op, struct shard_registry *g, bool reload,
+                                      struct shard_type **out, size_t *n, struct error *err);
 // Returns all shards for a broadcast, including those that another router has just added. If the config servers have no
 // primary or do not reply within half a second, it returns the known shards, so that diagnosis works in an outage.
-bool shard_registry_latest(struct operation *op, struct shard_registry *g, struct shard_type **out, size_t *n,
-                           struct error *err);
+[[nodiscard]] bool shard_registry_latest(struct operation *op, struct shard_registry *g, struct shard_type **out,
+                                         size_t *n, struct error *err);
 // Appends the fields map, hosts and connStrings of getShardMap. The config servers appear as "config".
-bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err);
+[[nodiscard]] bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply,
+                                      struct error *err);
 // Appends the same fields for a given list of shards.
 void shard_map_append(struct arena *a, const struct shard_type *shards, size_t n, const char *config, bson_t *reply);
 

@@ -20,8 +20,8 @@ struct scan {
 };
 
 // Calls fn for each document of a reply's batch.
-static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *reply, const char *batch_name,
-                          struct error *err) {
+[[nodiscard]] static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *reply,
+                                        const char *batch_name, struct error *err) {
   bson_iter_t it, batch;
   if (!doc_get(reply, "cursor", &it) || !bson_iter_recurse(&it, &batch)) {
     return error_set(err, ERR_CommandResultSchemaViolation, "The config server's reply has no cursor");
@@ -53,8 +53,8 @@ static void build_find(bson_t *find, const struct catalog_query *q, const char *
   BCON_APPEND(find, "readConcern", "{", "level", BCON_UTF8(level), "}");
 }
 
-static bool call(struct operation *op, const struct scan *s, bson_t *body, bool first, const bson_t **reply,
-                 struct error *err) {
+[[nodiscard]] static bool call(struct operation *op, const struct scan *s, bson_t *body, bool first,
+                               const bson_t **reply, struct error *err) {
   if (!s->secondary) return replica_set_call_primary(op, s->config, "config", body, 0, first, reply, err);
   BCON_APPEND(body, "$readPreference", "{", "mode", "nearest", "}");
   struct remote_command cmd = {.db = "config", .body = body, .movable = true};
@@ -62,7 +62,7 @@ static bool call(struct operation *op, const struct scan *s, bson_t *body, bool 
 }
 
 // Reads one batch. The first call sends the find, and each later call sends a getMore.
-static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct scan *s = ctx;
   bson_t *body = arena_bson(op->arena);
   bool first = s->cursor_id == 0;
@@ -82,8 +82,8 @@ static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error
 }
 
 // Sends a majority read to the primary. Sets *reply to NULL if the primary does not confirm its majority in time.
-static bool find_briefly(struct operation *op, struct replica_set *config, const struct catalog_query *q,
-                         const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool find_briefly(struct operation *op, struct replica_set *config, const struct catalog_query *q,
+                                       const bson_t **reply, struct error *err) {
   enum { CONFIRMATION_MS = 500 };
   bson_t *find = arena_bson(op->arena);
   build_find(find, q, "majority");

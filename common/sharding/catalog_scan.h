@@ -16,8 +16,9 @@ struct catalog_query {
 // (replica_set_allow_fallback()) and has no primary, reads from a secondary, whose data is committed but may be stale.
 // With realisticFailures, a primary that cannot confirm its majority counts as such a secondary.
 // A document is valid only during its batch. fn returns false to stop with its error.
-bool catalog_scan(struct operation *op, struct replica_set *config, const struct catalog_query *q,
-                  bool (*fn)(void *ctx, const bson_t *doc, struct error *err), void *ctx, struct error *err);
+[[nodiscard]] bool catalog_scan(struct operation *op, struct replica_set *config, const struct catalog_query *q,
+                                bool (*fn)(void *ctx, const bson_t *doc, struct error *err), void *ctx,
+                                struct error *err);
 // Returns true if a primary is known and confirms its majority within half a second. May yield.
 bool catalog_has_majority(struct operation *op, struct replica_set *config);
 

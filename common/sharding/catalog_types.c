@@ -8,15 +8,16 @@
 
 // --- fields, with errors that name them ---
 
-static bool field(const bson_t *doc, const char *name, bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool field(const bson_t *doc, const char *name, bson_iter_t *it, struct error *err) {
   return doc_get(doc, name, it) || error_set(err, ERR_NoSuchKey, "Missing expected field \"%s\"", name);
 }
 
-static bool wrong_type(const char *name, const char *expected, struct error *err) {
+[[nodiscard]] static bool wrong_type(const char *name, const char *expected, struct error *err) {
   return error_set(err, ERR_TypeMismatch, "\"%s\" had the wrong type. Expected %s", name, expected);
 }
 
-static bool read_str(struct arena *a, const bson_t *doc, const char *name, const char **out, struct error *err) {
+[[nodiscard]] static bool read_str(struct arena *a, const bson_t *doc, const char *name, const char **out,
+                                   struct error *err) {
   bson_iter_t it;
   if (!field(doc, name, &it, err)) return false;
   if (!BSON_ITER_HOLDS_UTF8(&it)) return wrong_type(name, "string", err);
@@ -26,7 +27,8 @@ static bool read_str(struct arena *a, const bson_t *doc, const char *name, const
   return true;
 }
 
-static bool read_doc(struct arena *a, const bson_t *doc, const char *name, const bson_t **out, struct error *err) {
+[[nodiscard]] static bool read_doc(struct arena *a, const bson_t *doc, const char *name, const bson_t **out,
+                                   struct error *err) {
   bson_iter_t it;
   if (!field(doc, name, &it, err)) return false;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return wrong_type(name, "object", err);
@@ -34,19 +36,19 @@ static bool read_doc(struct arena *a, const bson_t *doc, const char *name, const
   return true;
 }
 
-static bool read_oid(const bson_t *doc, const char *name, bson_oid_t *out, struct error *err) {
+[[nodiscard]] static bool read_oid(const bson_t *doc, const char *name, bson_oid_t *out, struct error *err) {
   bson_iter_t it;
   if (!field(doc, name, &it, err)) return false;
   return doc_oid(doc, name, out) || wrong_type(name, "objectId", err);
 }
 
-static bool read_uuid(const bson_t *doc, const char *name, uint8_t out[16], struct error *err) {
+[[nodiscard]] static bool read_uuid(const bson_t *doc, const char *name, uint8_t out[16], struct error *err) {
   bson_iter_t it;
   if (!field(doc, name, &it, err)) return false;
   return doc_uuid(doc, name, out) || wrong_type(name, "UUID (binData of subtype 4)", err);
 }
 
-static bool read_ts(const bson_t *doc, const char *name, uint64_t *out, struct error *err) {
+[[nodiscard]] static bool read_ts(const bson_t *doc, const char *name, uint64_t *out, struct error *err) {
   bson_iter_t it;
   if (!field(doc, name, &it, err)) return false;
   return doc_timestamp(doc, name, out) || wrong_type(name, "timestamp", err);
@@ -162,7 +164,7 @@ const bson_t *collection_type_doc(struct arena *a, const struct collection_type 
 
 // --- config.chunks ---
 
-static bool read_history(struct arena *a, const bson_t *doc, struct chunk_type *out, struct error *err) {
+[[nodiscard]] static bool read_history(struct arena *a, const bson_t *doc, struct chunk_type *out, struct error *err) {
   bson_t array;
   if (!doc_doc(doc, "history", &array)) return true;
   out->history = arena_alloc(a, bson_count_keys(&array) * sizeof *out->history);

@@ -63,11 +63,13 @@ struct tag_type {
 
 // Parse a document. The pointers in *out point into `doc` or the arena. They fail with NoSuchKey or TypeMismatch, which
 // names the field.
-bool shard_type_parse(struct arena *a, const bson_t *doc, struct shard_type *out, struct error *err);
-bool database_type_parse(struct arena *a, const bson_t *doc, struct database_type *out, struct error *err);
-bool collection_type_parse(struct arena *a, const bson_t *doc, struct collection_type *out, struct error *err);
-bool chunk_type_parse(struct arena *a, const bson_t *doc, struct chunk_type *out, struct error *err);
-bool tag_type_parse(struct arena *a, const bson_t *doc, struct tag_type *out, struct error *err);
+[[nodiscard]] bool shard_type_parse(struct arena *a, const bson_t *doc, struct shard_type *out, struct error *err);
+[[nodiscard]] bool database_type_parse(struct arena *a, const bson_t *doc, struct database_type *out,
+                                       struct error *err);
+[[nodiscard]] bool collection_type_parse(struct arena *a, const bson_t *doc, struct collection_type *out,
+                                         struct error *err);
+[[nodiscard]] bool chunk_type_parse(struct arena *a, const bson_t *doc, struct chunk_type *out, struct error *err);
+[[nodiscard]] bool tag_type_parse(struct arena *a, const bson_t *doc, struct tag_type *out, struct error *err);
 // Completes the bounds of a zone with MinKey. Before version 0.6, a stored bound could remain a prefix of the shard key.
 void tag_type_complete(struct arena *a, const struct shard_key *key, struct tag_type *t);
 // Turns a zone of system.buckets.NAME into one of the time series `ns`, whose option `timeseries` is `series`.

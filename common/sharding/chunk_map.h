@@ -29,11 +29,11 @@ struct chunk {         // a chunk that is read from a map points into that map
 
 // Builds a map from all chunks of a collection, in any order. `generation` supplies the epoch and the timestamp. Fails
 // with IncompatibleShardingMetadata (105), which names the gap or overlap.
-struct chunk_map *chunk_map_make(const bson_t *pattern, const struct chunk_version *generation,
-                                 const struct chunk *chunks, size_t n, struct error *err);
+[[nodiscard]] struct chunk_map *chunk_map_make(const bson_t *pattern, const struct chunk_version *generation,
+                                               const struct chunk *chunks, size_t n, struct error *err);
 // Returns a new map in which `changed` replaces the chunks that it overlaps. The old map is not modified.
-struct chunk_map *chunk_map_update(const struct chunk_map *old, const struct chunk *changed, size_t n,
-                                   struct error *err);
+[[nodiscard]] struct chunk_map *chunk_map_update(const struct chunk_map *old, const struct chunk *changed, size_t n,
+                                                 struct error *err);
 struct chunk_map *chunk_map_ref(struct chunk_map *m);
 void chunk_map_unref(struct chunk_map *m);
 

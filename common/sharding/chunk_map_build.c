@@ -168,14 +168,14 @@ static void strip(struct arena *a, const bson_t *bound, struct block_item *it) {
   bson_destroy(&values);
 }
 
-static bool refuse(struct error *err, struct builder *b, const struct chunk *c, const char *what) {
+[[nodiscard]] static bool refuse(struct error *err, struct builder *b, const struct chunk *c, const char *what) {
   return error_set(err, ERR_IncompatibleShardingMetadata, "The routing table has %s at chunk [%s, %s) on shard %s",
                    what, c->min_doc ? doc_text(b->scratch, c->min_doc) : "..", doc_text(b->scratch, c->max_doc),
                    c->shard);
 }
 
 // Adds the next changed chunk, which must begin where everything before it ends.
-static bool add_changed(struct builder *b, struct error *err) {
+[[nodiscard]] static bool add_changed(struct builder *b, struct error *err) {
   const struct chunk *c = b->changed[b->next].chunk;
   int order = key_compare(c->min, b->at);
   if (order != 0) return refuse(err, b, c, order < 0 ? "an overlap" : "a gap");
@@ -191,7 +191,8 @@ static bool add_changed(struct builder *b, struct error *err) {
 }
 
 // Adds one chunk of the old map, or the changed chunks that replace it, which must cover it completely.
-static bool add_old(struct builder *b, const struct block_item *old, struct key old_min, struct error *err) {
+[[nodiscard]] static bool add_old(struct builder *b, const struct block_item *old, struct key old_min,
+                                  struct error *err) {
   bool replaced = key_compare(b->at, old_min) > 0;
   while (b->next < b->n && key_compare(b->changed[b->next].chunk->min, old->max) < 0) {
     if (!add_changed(b, err)) return false;
@@ -223,7 +224,7 @@ static size_t share_blocks(struct builder *b, const struct chunk_map *old, size_
   return end;
 }
 
-static bool take_apart(struct builder *b, const struct block *block, struct key min, struct error *err) {
+[[nodiscard]] static bool take_apart(struct builder *b, const struct block *block, struct key min, struct error *err) {
   count_out(b->m, block);
   for (size_t i = 0; i < block->n; i++) {
     struct block_item it = block_item_at(block, i);
@@ -232,7 +233,7 @@ static bool take_apart(struct builder *b, const struct block *block, struct key 
   return true;
 }
 
-static bool build(struct builder *b, const struct chunk_map *old, struct error *err) {
+[[nodiscard]] static bool build(struct builder *b, const struct chunk_map *old, struct error *err) {
   b->at = b->m->common->min;
   for (size_t i = 0; old && (i = share_blocks(b, old, i)) < old->n_blocks; i++) {
     if (!take_apart(b, old->blocks[i], block_min(old, i), err)) return false;
@@ -277,8 +278,8 @@ static void check_map(const struct chunk_map *m) {
   INVARIANT_SLOW(m->count > CHECKED_CHUNKS || is_consistent(m));
 }
 
-static struct chunk_map *build_map(struct chunk_map *m, const struct chunk_map *old, const struct chunk *chunks,
-                                   size_t n, struct error *err) {
+[[nodiscard]] static struct chunk_map *build_map(struct chunk_map *m, const struct chunk_map *old,
+                                                 const struct chunk *chunks, size_t n, struct error *err) {
   struct sortable *changed = sorted(chunks, n);
   struct builder b = {.m = m, .scratch = arena_new(), .changed = changed, .n = n};
   b.pending = object_new(PENDING_MAX * sizeof *b.pending);
@@ -295,7 +296,7 @@ static struct chunk_map *build_map(struct chunk_map *m, const struct chunk_map *
   return NULL;
 }
 
-static struct chunk_map_common *common_new(const bson_t *pattern, struct error *err) {
+[[nodiscard]] static struct chunk_map_common *common_new(const bson_t *pattern, struct error *err) {
   struct chunk_map_common *c = object_new(sizeof *c);
   c->refs = 1;
   c->arena = arena_new();

@@ -31,7 +31,7 @@ static struct chunk chunk_at(const struct chunk_map *m, struct arena *a, struct 
 }
 
 // Gives the range back to its donor. After a merge, a bound of the range can lie inside a chunk, which is then cut.
-static struct chunk_map *undo(const struct chunk_map *m, const bson_t *move, struct error *err) {
+[[nodiscard]] static struct chunk_map *undo(const struct chunk_map *m, const bson_t *move, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct chunk range = {.shard = doc_str(move, "from", NULL), .major = 1};
   if (!range.shard || !read_bound(m, a, move, "min", &range.min_doc) ||

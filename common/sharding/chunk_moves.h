@@ -19,7 +19,7 @@
 
 // Returns a reference to the map that results from undoing the moves in `current`. Only its owners are meaningful, and
 // not its versions. Fails with IncompatibleShardingMetadata if a move is malformed.
-struct chunk_map *chunk_moves_undo(struct chunk_map *current, const bson_t *moves, struct error *err);
+[[nodiscard]] struct chunk_map *chunk_moves_undo(struct chunk_map *current, const bson_t *moves, struct error *err);
 // Appends MOVES_FIELD with the moves from or to `shard`. Undoing these yields the correct ranges of that shard.
 void chunk_moves_append_for(const bson_t *moves, const char *shard, bson_t *body);
 // Returns true if a move has brought a range to `shard`.

@@ -20,8 +20,8 @@ enum {
 // --- the request ---
 
 // A prefix of the key is completed with MinKey.
-static bool parse_bound(struct arena *a, const struct shard_key *key, const bson_t *range, const char *field,
-                        const bson_t **out, struct error *err) {
+[[nodiscard]] static bool parse_bound(struct arena *a, const struct shard_key *key, const bson_t *range,
+                                      const char *field, const bson_t **out, struct error *err) {
   bson_t given;
   bson_iter_t it;
   size_t n = 0;
@@ -38,8 +38,8 @@ static bool parse_bound(struct arena *a, const struct shard_key *key, const bson
                    doc_text(a, key->pattern));
 }
 
-static bool parse_range(struct arena *a, const struct shard_key *key, const bson_t *range, const bson_t **min,
-                        const bson_t **max, struct error *err) {
+[[nodiscard]] static bool parse_range(struct arena *a, const struct shard_key *key, const bson_t *range,
+                                      const bson_t **min, const bson_t **max, struct error *err) {
   if (!parse_bound(a, key, range, "min", min, err) || !parse_bound(a, key, range, "max", max, err)) return false;
   return doc_compare_values(*min, *max) < 0 ||
          error_set(err, ERR_BadValue, "The range %s is empty", range_text(a, *min, *max));
@@ -49,7 +49,7 @@ static int zone_order(const void *a, const void *b) {
   return doc_compare_values(((const struct tag_type *)a)->min, ((const struct tag_type *)b)->min);
 }
 
-static bool parse_zones(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
+[[nodiscard]] static bool parse_zones(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
   d->zones = arena_zalloc(a, bson_count_keys(list) * sizeof *d->zones);
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     struct tag_type *z = &d->zones[d->n_zones++];
@@ -73,7 +73,7 @@ static int chunk_order(const void *a, const void *b) {
   return doc_compare_values(((const struct initial_chunk *)a)->min, ((const struct initial_chunk *)b)->min);
 }
 
-static bool check_cover(struct distribution *d, struct error *err) {
+[[nodiscard]] static bool check_cover(struct distribution *d, struct error *err) {
   qsort(d->wanted, d->n_wanted, sizeof *d->wanted, chunk_order);
   bool whole = bound_is_all(d->wanted[0].min, BSON_TYPE_MINKEY) &&
                bound_is_all(d->wanted[d->n_wanted - 1].max, BSON_TYPE_MAXKEY);
@@ -82,14 +82,14 @@ static bool check_cover(struct distribution *d, struct error *err) {
                             "The ranges of shardDistribution must go from MinKey to MaxKey without gap or overlap");
 }
 
-static bool check_shard(const struct distribution *d, const char *name, struct error *err) {
+[[nodiscard]] static bool check_shard(const struct distribution *d, const char *name, struct error *err) {
   if (!name) return error_set(err, ERR_InvalidOptions, "Each of shardDistribution must name a shard");
   for (size_t i = 0; i < d->n_shards; i++)
     if (!strcmp(d->shards[i].name, name) && !d->shards[i].draining) return true;
   return error_set(err, ERR_ShardNotFound, "Shard %s not found, or it is draining", name);
 }
 
-static bool parse_wanted(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
+[[nodiscard]] static bool parse_wanted(struct arena *a, const bson_t *list, struct distribution *d, struct error *err) {
   d->wanted = arena_zalloc(a, bson_count_keys(list) * sizeof *d->wanted);
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     struct initial_chunk *w = &d->wanted[d->n_wanted++];
@@ -177,7 +177,8 @@ size_t distribution_possible_chunks(const bson_t *const *sorted, size_t n, size_
   return count_chunks(sorted, n, chunks, SAMPLES_A_CHUNK);
 }
 
-static bool check_sample(const struct distribution *d, const bson_t *const *sorted, size_t n, struct error *err) {
+[[nodiscard]] static bool check_sample(const struct distribution *d, const bson_t *const *sorted, size_t n,
+                                       struct error *err) {
   size_t possible = pieces(d), made;
   size_t step =
       BSON_MIN(d->chunk_samples ? d->chunk_samples : SAMPLES_A_CHUNK, (MOST_SAMPLES - LEAST_SAMPLES) / possible);
@@ -216,8 +217,8 @@ static void cut_by_hash(struct arena *a, const struct distribution *d, struct cu
 }
 
 // Collects the chunk bounds in order, including both ends of the key space. The list may contain duplicates.
-static bool find_cuts(struct arena *a, const struct distribution *d, const bson_t **sample, size_t n, struct cuts *c,
-                      struct error *err) {
+[[nodiscard]] static bool find_cuts(struct arena *a, const struct distribution *d, const bson_t **sample, size_t n,
+                                    struct cuts *c, struct error *err) {
   *c = (struct cuts){.at = arena_alloc(a, (pieces(d) + d->n_wanted + 2 * d->n_zones + 2) * sizeof(const bson_t *))};
   if (!budget_sort(d->budget, sample, n, sizeof(const bson_t *), key_order, err)) return false;
   if (!has_bounds(d) && !check_sample(d, sample, n, err)) return false;
@@ -253,7 +254,7 @@ static bool is_wanted(const struct dealer *x, const char *shard) {
 }
 
 // Assigns the chunk to the eligible shard that has the fewest chunks so far.
-static bool deal(struct dealer *x, struct initial_chunk *c, struct error *err) {
+[[nodiscard]] static bool deal(struct dealer *x, struct initial_chunk *c, struct error *err) {
   const struct distribution *d = x->d;
   while (x->zone < d->n_zones && doc_compare_values(d->zones[x->zone].max, c->min) <= 0) x->zone++;
   while (has_bounds(d) && doc_compare_values(d->wanted[x->wanted].max, c->min) <= 0) x->wanted++;

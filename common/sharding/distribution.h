@@ -21,7 +21,8 @@ struct distribution {
 
 // Parses a command's numInitialChunks, numSamplesPerChunk, zones and shardDistribution into *d. The caller must have
 // set its key and shards.
-bool distribution_parse(struct arena *a, const bson_t *command, struct distribution *d, struct error *err);
+[[nodiscard]] bool distribution_parse(struct arena *a, const bson_t *command, struct distribution *d,
+                                      struct error *err);
 
 // Returns the approximate number of sampled keys that distribution_chunks() needs, or 0 if it needs none.
 size_t distribution_sample_size(const struct distribution *d);
@@ -32,7 +33,7 @@ size_t distribution_possible_chunks(const bson_t *const *sorted, size_t n, size_
 // Returns chunks that cover the whole key space, in key order. `sample` has keys from shard_key_of_document(), and the
 // function reorders it. Fails if the sample has too few distinct keys for numInitialChunks, or if no shard may own one
 // of the ranges.
-bool distribution_chunks(struct arena *a, const struct distribution *d, const bson_t **sample, size_t n_sample,
-                         struct initial_chunk **out, size_t *n, struct error *err);
+[[nodiscard]] bool distribution_chunks(struct arena *a, const struct distribution *d, const bson_t **sample,
+                                       size_t n_sample, struct initial_chunk **out, size_t *n, struct error *err);
 
 #endif

@@ -74,8 +74,8 @@ void initial_shard_order(size_t n, size_t *order) {
 
 // --- the policies ---
 
-static bool shard_order(struct arena *a, const struct initial_chunks_spec *spec, const char ***out, size_t *n,
-                        struct error *err) {
+[[nodiscard]] static bool shard_order(struct arena *a, const struct initial_chunks_spec *spec, const char ***out,
+                                      size_t *n, struct error *err) {
   const char **usable = arena_alloc(a, spec->n_shards * sizeof *usable);
   size_t count = 0;
   for (size_t i = 0; i < spec->n_shards; i++)
@@ -101,7 +101,7 @@ static void spread(struct list *l, const struct shard_key *key, const bson_t *mi
   }
 }
 
-static bool one_per_shard(struct list *l, const struct initial_chunks_spec *spec, struct error *err) {
+[[nodiscard]] static bool one_per_shard(struct list *l, const struct initial_chunks_spec *spec, struct error *err) {
   const char **shards;
   size_t n;
   if (!shard_order(l->arena, spec, &shards, &n, err)) return false;
@@ -120,7 +120,7 @@ enum { // MongoDB's codes without a name
 
 // Checks that presplitHashedZones can split the zone. The zone must include all hashes for the prefix values at its
 // lower bound.
-static bool check_presplit(const struct shard_key *key, const struct tag_type *z, struct error *err) {
+[[nodiscard]] static bool check_presplit(const struct shard_key *key, const struct tag_type *z, struct error *err) {
   static const char what[] = "presplitHashedZones cannot cut zone";
   if (key->hashed == 0)
     return (bound_is_all(z->min, BSON_TYPE_MINKEY) && bound_is_all(z->max, BSON_TYPE_MAXKEY)) ||
@@ -142,8 +142,8 @@ static bool check_presplit(const struct shard_key *key, const struct tag_type *z
                               what, z->tag);
 }
 
-static bool presplit(struct list *l, const struct initial_chunks_spec *spec, const struct tag_type *z,
-                     struct error *err) {
+[[nodiscard]] static bool presplit(struct list *l, const struct initial_chunks_spec *spec, const struct tag_type *z,
+                                   struct error *err) {
   const char **shards = arena_alloc(l->arena, spec->n_shards * sizeof *shards);
   size_t n = 0;
   if (!check_presplit(spec->key, z, err)) return false;
@@ -168,7 +168,7 @@ static const char *next_of_zone(const struct initial_chunks_spec *spec, size_t r
   return NULL;
 }
 
-static bool along_zones(struct list *l, const struct initial_chunks_spec *spec, struct error *err) {
+[[nodiscard]] static bool along_zones(struct list *l, const struct initial_chunks_spec *spec, struct error *err) {
   const char **shards;
   size_t n, holes = 0;
   if (!shard_order(l->arena, spec, &shards, &n, err)) return false;

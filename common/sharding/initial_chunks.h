@@ -24,8 +24,8 @@ struct initial_chunks_spec {
 
 // Returns chunks that cover the whole key space, in key order. Chunk i gets the version 1|i. Fails with
 // CannotCreateChunkDistribution, InvalidOptions or ShardNotFound.
-bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, struct initial_chunk **out, size_t *n,
-                    struct error *err);
+[[nodiscard]] bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, struct initial_chunk **out,
+                                  size_t *n, struct error *err);
 
 const bson_t *initial_chunks_array(struct arena *a, const struct initial_chunk *chunks,
                                    size_t n); // [{min, max, shard}]

@@ -13,8 +13,8 @@ static bool path_is_valid(const char *path) {
   return path[0] != '$' && path_check(path, NULL);
 }
 
-static bool parse_field(const bson_t *pattern, bson_iter_t *it, struct shard_key *out, struct arena *a,
-                        struct error *err) {
+[[nodiscard]] static bool parse_field(const bson_t *pattern, bson_iter_t *it, struct shard_key *out, struct arena *a,
+                                      struct error *err) {
   const char *path = bson_iter_key(it);
   if (!path_is_valid(path)) {
     return error_set(err, ERR_BadValue,

@@ -16,15 +16,15 @@ struct shard_key {
 };
 
 // Parses a key pattern. Fails with BadValue and MongoDB's messages.
-bool shard_key_parse(struct arena *a, const bson_t *pattern, struct shard_key *out, struct error *err);
+[[nodiscard]] bool shard_key_parse(struct arena *a, const bson_t *pattern, struct shard_key *out, struct error *err);
 
 // Extracts a document's shard key, such as {customerId: 5}. A hashed field is hashed, and a missing field is null.
 // Fails with ShardKeyNotFound if a value is an array.
-bool shard_key_of_document(const struct shard_key *k, struct arena *a, const bson_t *doc, const bson_t **out,
-                           struct error *err);
+[[nodiscard]] bool shard_key_of_document(const struct shard_key *k, struct arena *a, const bson_t *doc,
+                                         const bson_t **out, struct error *err);
 // Checks that the document that an update or upsert produces has no array in its shard key. Fails with
 // NotSingleValueField.
-bool shard_key_check_updated(const bson_t *pattern, const bson_t *doc, struct error *err);
+[[nodiscard]] bool shard_key_check_updated(const bson_t *pattern, const bson_t *doc, struct error *err);
 // Extracts the key from a filter that has an equality on each of its fields. Returns false for any other filter, which
 // is not an error.
 bool shard_key_of_filter(const struct shard_key *k, struct arena *a, const struct match *m, const bson_t **out);

@@ -58,16 +58,17 @@ static int by_name(const void *a, const void *b) {
   return strcmp(((const struct shard_type *)a)->name, ((const struct shard_type *)b)->name);
 }
 
-static struct replica_set *monitor_of(const struct shard_registry *g, const struct shard_type *s, struct error *err) {
+[[nodiscard]] static struct replica_set *monitor_of(const struct shard_registry *g, const struct shard_type *s,
+                                                    struct error *err) {
   return replica_sets_get(g->sets, g->loop, g->remotes, s->name, s->host, s->topology_time, err);
 }
 
-static bool watch(struct shard_registry *g, const struct shard_type *s, struct error *err) {
+[[nodiscard]] static bool watch(struct shard_registry *g, const struct shard_type *s, struct error *err) {
   return monitor_of(g, s, err) || error_prefix(err, "shard %s", s->name);
 }
 
 // Replaces the list of shards with the documents that were read.
-static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struct error *err) {
+[[nodiscard]] static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struct error *err) {
   // Until a router has seen a shard, it follows any config servers, because they may be an empty replacement.
   if (n) replica_set_adopt_cluster(g->config);
   struct arena *a = arena_new();
@@ -90,7 +91,7 @@ static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struc
   return true;
 }
 
-static bool read_shards(struct operation *op, struct shard_registry *g, struct error *err) {
+[[nodiscard]] static bool read_shards(struct operation *op, struct shard_registry *g, struct error *err) {
   const bson_t **docs;
   size_t n;
   bson_t none = BSON_INITIALIZER;

@@ -67,8 +67,8 @@ static void target_range(struct collector *t, const struct chunk_map *m, const s
                        &t->owners);
 }
 
-static bool target_bounds(struct collector *t, const struct chunk_map *m, struct index_bounds *b, bool simple_collation,
-                          struct budget *budget, struct error *err) {
+[[nodiscard]] static bool target_bounds(struct collector *t, const struct chunk_map *m, struct index_bounds *b,
+                                        bool simple_collation, struct budget *budget, struct error *err) {
   size_t multiplied = 0;
   bool points = true; // all fields so far are fixed
   for (size_t f = 0; f < b->n_fields; f++) {

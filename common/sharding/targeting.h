@@ -13,7 +13,7 @@ struct targets {
 // Computes the targets, of which there is at least one. The filter should come from match_parse_for_targeting().
 // Contradictory bounds target the first chunk's shard. If `simple_collation` is false, conditions on strings, objects and arrays do not restrict the targets. It may yield only
 // through the filter's work budget.
-bool target_filter(struct arena *a, const struct chunk_map *m, const struct match *filter, bool simple_collation,
-                   struct targets *out, struct error *err);
+[[nodiscard]] bool target_filter(struct arena *a, const struct chunk_map *m, const struct match *filter,
+                                 bool simple_collation, struct targets *out, struct error *err);
 
 #endif

@@ -32,7 +32,7 @@ int chunk_version_compare(const struct chunk_version *a, const struct chunk_vers
 bool chunk_version_equal(const struct chunk_version *a, const struct chunk_version *b);
 
 // Parses {e, t, v: Timestamp(major, minor)}. Fails with BadValue or NoSuchKey.
-bool chunk_version_parse(const bson_t *doc, struct chunk_version *out, struct error *err);
+[[nodiscard]] bool chunk_version_parse(const bson_t *doc, struct chunk_version *out, struct error *err);
 void chunk_version_append(bson_t *to, const char *name, const struct chunk_version *v);
 uint64_t chunk_version_lastmod(const struct chunk_version *v); // Returns major|minor as the 64 bits of a Timestamp.
 // Formats the version as "{ e: ObjectId(...), t: Timestamp(...), v: Timestamp(11, 1) }".
@@ -43,16 +43,18 @@ struct database_version {
   uint64_t timestamp;
   int32_t last_mod; // 0 is the fixed version of admin and config
 };
-bool database_version_parse(const bson_t *doc, struct database_version *out, struct error *err);
+[[nodiscard]] bool database_version_parse(const bson_t *doc, struct database_version *out, struct error *err);
 void database_version_append(bson_t *to, const char *name, const struct database_version *v);
 bool database_version_equal(const struct database_version *a, const struct database_version *b);
 
 // Fill err with StaleConfig or StaleDbVersion and its extra fields, such as ns, vReceived, vWanted and shardId.
 // `wanted` is NULL if the shard does not know its version.
-bool error_stale_config(struct error *err, struct arena *a, const char *ns, const struct chunk_version *received,
-                        const struct chunk_version *wanted, const char *shard_id, const char *why);
-bool error_stale_db_version(struct error *err, struct arena *a, const char *db, const struct database_version *received,
-                            const struct database_version *wanted);
+[[nodiscard]] bool error_stale_config(struct error *err, struct arena *a, const char *ns,
+                                      const struct chunk_version *received, const struct chunk_version *wanted,
+                                      const char *shard_id, const char *why);
+[[nodiscard]] bool error_stale_db_version(struct error *err, struct arena *a, const char *db,
+                                          const struct database_version *received,
+                                          const struct database_version *wanted);
 // Reads the extra fields of a StaleConfig error. *has_wanted is false if the shard did not know its version.
 bool error_read_stale_config(const struct error *err, const char **ns, struct chunk_version *wanted, bool *has_wanted);
 

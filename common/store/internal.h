@@ -194,7 +194,7 @@ struct store {
 // Allocates a store without loading it.
 struct store *store_alloc(const char *base, uint64_t generation, const char *role);
 void store_place(struct store *s, uint64_t generation); // Sets the store's paths to those of a generation.
-bool store_load(struct store *s, struct error *err);
+[[nodiscard]] bool store_load(struct store *s, struct error *err);
 void store_free(struct store *s); // Frees the store, and closes any open databases without a checkpoint.
 
 // --- open databases (open_files.c) ---
@@ -213,7 +213,7 @@ struct store_file *file_find(struct store *s, uint32_t id);
 struct store_file *file_new(struct collection_core *c, uint32_t id, enum file_state state, uint64_t created);
 // Loads the state of a file. A missing or damaged file is accepted if it is newer than the last snapshot, because the
 // replay creates it again.
-bool file_load(struct store_file *f, const bson_t *definitions, struct error *err);
+[[nodiscard]] bool file_load(struct store_file *f, const bson_t *definitions, struct error *err);
 // Opens the file's database and begins a read transaction. Returns false if there is nothing to read.
 bool file_read(struct store_file *f);
 // Returns true if the file lacks the change that is being applied. The file is then created if necessary, open and in a
@@ -228,9 +228,9 @@ void file_merged(struct store_file *f, struct store_file *heir);
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name); // The caller frees the result.
 bool ids_read(struct collection_core *c);
 bool ids_touch(struct collection_core *c);
-bool ids_load(struct collection_core *c, struct error *err);
+[[nodiscard]] bool ids_load(struct collection_core *c, struct error *err);
 void ids_forget(struct collection_core *c);
-bool make_directory(const char *path, struct error *err);
+[[nodiscard]] bool make_directory(const char *path, struct error *err);
 
 // --- references to files (file_refs.c) ---
 struct store_file *file_ref(struct store_file *f);
@@ -288,8 +288,8 @@ uint32_t intervals_find(const struct intervals *v, struct key k);
 void intervals_free(struct intervals *v);
 
 // --- The stored catalog (catalog.c and catalog_load.c). Changes require its write transaction. ---
-bool catalog_open(struct store *s, bool fresh, struct error *err);
-bool catalog_load(struct store *s, struct error *err);
+[[nodiscard]] bool catalog_open(struct store *s, bool fresh, struct error *err);
+[[nodiscard]] bool catalog_load(struct store *s, struct error *err);
 void catalog_put_collection(const struct collection_core *c);
 void catalog_remove_collection(const struct collection_core *c);
 void catalog_put_index(const struct collection_core *c, const struct index_definition *i);

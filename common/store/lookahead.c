@@ -39,7 +39,7 @@ static struct filter_job *walk_some(struct arena *a, struct table *t, const stru
   return job;
 }
 
-static bool walk(struct store *s, struct walk w, struct budget *b, struct error *err) {
+[[nodiscard]] static bool walk(struct store *s, struct walk w, struct budget *b, struct error *err) {
   while (w.n > 0) {
     struct store_file *f = file_find(s, w.file);
     if (!f || !table_has_regex_filter(&f->table) || !file_read(f)) return true;

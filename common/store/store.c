@@ -24,7 +24,7 @@ enum { LEAST_OPEN_FILES = 4 };
 
 // --- the directory ---
 
-static bool check_directory(const char *path, struct error *err) {
+[[nodiscard]] static bool check_directory(const char *path, struct error *err) {
   struct stat st;
   if (stat(path, &st) != 0) {
     return error_set(err, ERR_NonExistentPath,
@@ -42,7 +42,7 @@ static bool check_directory(const char *path, struct error *err) {
 }
 
 // Locks the data directory. The lock is held while its descriptor is open, so it is released however the process ends.
-static bool lock_directory(struct store *s, struct error *err) {
+[[nodiscard]] static bool lock_directory(struct store *s, struct error *err) {
   char *path = string_new("%s/store.lock", s->base);
   s->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   bool locked = s->lock_fd >= 0 && flock(s->lock_fd, LOCK_EX | LOCK_NB) == 0;
@@ -111,7 +111,7 @@ static void close_internal(void *owner) {
   map_each(((struct store *)owner)->by_uuid, finalize_tables, NULL);
 }
 
-static bool open_internal(struct store *s, struct error *err) {
+[[nodiscard]] static bool open_internal(struct store *s, struct error *err) {
   static const struct db_owner ops = {.before_commit = save_internal, .closing = close_internal};
   struct db *d = &s->internal;
   d->owner_ops = &ops;
@@ -239,7 +239,7 @@ void store_place(struct store *s, uint64_t generation) {
 }
 
 // Other generations are removed only after the checks, because a wrong log can name the wrong generation.
-static bool load_generation(struct store *s, const struct store_options *o, struct error *err) {
+[[nodiscard]] static bool load_generation(struct store *s, const struct store_options *o, struct error *err) {
   struct log_summary log = {0};
   close_files_to_others(o->dbpath);
   if (o->read_log && !o->read_log(o->dbpath, &log, err)) return false;

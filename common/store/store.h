@@ -48,7 +48,7 @@ struct store_options {
 // Opens or creates the store in a directory. Fails if the directory is missing, not writable, locked by another
 // process, made by another role, of a newer format or damaged, or if its files do not belong together. The message
 // names the path and the remedy, and the uid if the directory is not writable.
-struct store *store_open(const struct store_options *o, struct error *err);
+[[nodiscard]] struct store *store_open(const struct store_options *o, struct error *err);
 void store_close(struct store *s); // Commits all open transactions. Accepts NULL.
 
 // --- Applying entries ---
@@ -98,10 +98,10 @@ uint64_t store_free_bytes(struct store *s);
 // absence of a document must first call store_all_read() with the earlier value of the counter. That function returns
 // false, and names the file in err, if a read has failed since then.
 uint64_t store_unread(const struct store *s);
-bool store_all_read(const struct store *s, uint64_t since, struct error *err);
+[[nodiscard]] bool store_all_read(const struct store *s, uint64_t since, struct error *err);
 // Returns true if all files that the entry changes can be opened. Do not propose the entry otherwise: applying can
 // neither fail nor skip a change, so it would end the process.
-bool store_can_apply(struct store *s, const bson_t *entry, struct error *err);
+[[nodiscard]] bool store_can_apply(struct store *s, const bson_t *entry, struct error *err);
 
 // --- The catalog ---
 enum file_state { FILE_STAGED, FILE_ACTIVE };
@@ -180,8 +180,8 @@ bool collection_file_whole(const struct collection *c, uint32_t id);
 struct range_file *collection_file_for(const struct collection *c, struct shard_point at);
 // Computes the encoded shard key of a document. Hashed fields are hashed, and missing fields count as null. Fails with
 // ShardKeyNotFound if a field is an array.
-bool collection_point_of(const struct collection *c, struct arena *a, const bson_t *doc, struct shard_point *out,
-                         struct error *err);
+[[nodiscard]] bool collection_point_of(const struct collection *c, struct arena *a, const bson_t *doc,
+                                       struct shard_point *out, struct error *err);
 
 // Allocate ids ahead of the applied state. Only a primary uses these functions. After each step-up,
 // store_reset_counters() restarts the counters from the applied state.

@@ -46,7 +46,7 @@ bool filter_has_operator(const bson_t *filter, const char *name) {
 
 // --- options ---
 
-static bool check_provenance(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_provenance(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   static const char known[] =
       " clientSupplied implicitDefault customDefault getLastErrorDefaults internalWriteDefault ";
@@ -58,7 +58,7 @@ static bool check_provenance(const struct subject *x, struct error *err) {
          error_set(err, ERR_BadValue, "'%s' is not a valid value of 'readConcern.provenance'", given);
 }
 
-static bool check_creation(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_creation(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   const bson_t *concern = x->transaction_concern;
   return concern == NULL || strcmp(doc_str(concern, "level", "local"), "local") == 0 ||
@@ -66,7 +66,7 @@ static bool check_creation(const struct subject *x, struct error *err) {
 }
 
 // Only a time series and a clustered collection have this option. An index may have a longer expiry.
-static bool check_expiry(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_expiry(const struct subject *x, struct error *err) {
   int64_t seconds = doc_i64(x->r->body, "expireAfterSeconds", 0), most = clock_wall_ms() / 1000;
   return seconds <= most ||
          error_set(err, ERR_InvalidOptions,
@@ -75,14 +75,14 @@ static bool check_expiry(const struct subject *x, struct error *err) {
                    (long long)seconds, (long long)most);
 }
 
-static bool check_list_databases(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_list_databases(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   bson_iter_t it;
   return !doc_get(r->body, "authorizedDatabases", &it) || !iter_is_number(&it) ||
          error_set(err, ERR_TypeMismatch, "BSON field 'listDatabases.authorizedDatabases' must be a boolean");
 }
 
-static bool check_coll_mod(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_coll_mod(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   return doc_i64(r->body, "cappedSize", 0) <= INT64_C(1) << 50 ||
          error_set(err, ERR_BadValue, "BSON field 'cappedSize' value must be <= 1125899906842624");
@@ -96,7 +96,7 @@ static bool collection_has_type(const struct subject *x, const char *type) {
   return reply != NULL && !strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), type);
 }
 
-static bool check_distinct(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_distinct(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   const bson_t *filter = part_at(r->op->arena, r->body, "query");
   if (!has_bytes(filter, "$$NOW") || has_bytes(filter, "$literal") || !filter_has_operator(filter, "$expr") ||
@@ -108,7 +108,7 @@ static bool check_distinct(const struct subject *x, struct error *err) {
          error_set(err, ERR_VARIABLE_UNAVAILABLE, "The variable '$$NOW' is not available in distinct");
 }
 
-static bool check_rename(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_rename(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   const char *to = doc_str(r->body, "to", ""), *name = strchr(to, '.');
   const char *source = r->coll != NULL ? strchr(r->coll, '.') : NULL;
@@ -118,7 +118,7 @@ static bool check_rename(const struct subject *x, struct error *err) {
   return namespace_is_internal(to) || error_set(err, ERR_IllegalOperation, "Invalid system namespace: %s", to);
 }
 
-static bool check_map_reduce(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_map_reduce(const struct subject *x, struct error *err) {
   return !collection_has_type(x, "view") ||
          error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
 }
@@ -167,8 +167,8 @@ static bool has_index_for(const bson_t *usable, const bson_t *branch) {
   return has_bytes(usable, "$**");
 }
 
-static bool check_branches(const struct subject *x, const struct statement *s, const bson_t *branches,
-                           struct error *err) {
+[[nodiscard]] static bool check_branches(const struct subject *x, const struct statement *s, const bson_t *branches,
+                                         struct error *err) {
   const char *ns = s->ns;
   struct arena *a = x->r->op->arena;
   bson_t branch, *only_or = arena_bson(a);
@@ -187,8 +187,8 @@ static bool check_branches(const struct subject *x, const struct statement *s, c
 }
 
 // A valid filter has at most one $text, so the search follows only the first condition that contains it.
-static bool check_text_in_or(const struct subject *x, const struct statement *s, const bson_t *filter,
-                             struct error *err) {
+[[nodiscard]] static bool check_text_in_or(const struct subject *x, const struct statement *s, const bson_t *filter,
+                                           struct error *err) {
   bson_t list;
   for (bson_iter_t it = doc_children(filter, "$and"); bson_iter_next(&it);) {
     const bson_t *condition = ITER_DOC(&it);
@@ -218,7 +218,7 @@ static bool may_search_text(const struct request *r) {
   return has_bytes(r->body, "$text");
 }
 
-static bool check_find(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_find(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   for (bson_iter_t it = doc_iter(part_at(r->op->arena, r->body, "projection")); bson_iter_next(&it);) {
     const char *last = strrchr(bson_iter_key(&it), '.');
@@ -295,7 +295,7 @@ static bool stream_has_event(const struct subject *x, const bson_t *options, con
   return order <= 0;
 }
 
-static bool check_resume_token(const struct subject *x, const bson_t *options, struct error *err) {
+[[nodiscard]] static bool check_resume_token(const struct subject *x, const bson_t *options, struct error *err) {
   const struct request *r = x->r;
   struct arena *a = r->op->arena;
   struct stream_place place;
@@ -309,7 +309,7 @@ static bool check_resume_token(const struct subject *x, const bson_t *options, s
   return error_extra(err, a, labels);
 }
 
-static bool check_aggregate(const struct subject *x, struct error *err) {
+[[nodiscard]] static bool check_aggregate(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   const bson_t *stages = part_at(r->op->arena, r->body, "pipeline");
   if (r->autocommit_given && has_stage(stages, "$unionWith"))

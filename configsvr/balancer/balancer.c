@@ -117,7 +117,7 @@ struct balancer_state balancer_state(const struct balancer *b) {
   return b ? b->last.state : (struct balancer_state){0};
 }
 
-static bool refuse_shutdown(struct error *err) {
+[[nodiscard]] static bool refuse_shutdown(struct error *err) {
   return error_set(err, ERR_ShutdownInProgress, "The config server is shutting down");
 }
 

@@ -25,7 +25,7 @@ struct balancer_state {
 struct balancer_state balancer_state(const struct balancer *b);
 // Waits until the round that is running now, if any, has ended. Later rounds see everything that was committed before
 // the call.
-bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct error *err);
+[[nodiscard]] bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct error *err);
 
 struct collection_balance {
   int64_t chunk_bytes;
@@ -33,7 +33,7 @@ struct collection_balance {
   const char *violation; // "draining", "zoneViolation", "chunksImbalance"; NULL when compliant
 };
 // Evaluates a collection's balance as a round would. Fails with NamespaceNotSharded if it is not sharded.
-bool balancer_ask(struct operation *op, struct balancer *b, const char *ns, struct collection_balance *out,
-                  struct error *err);
+[[nodiscard]] bool balancer_ask(struct operation *op, struct balancer *b, const char *ns,
+                                struct collection_balance *out, struct error *err);
 
 #endif

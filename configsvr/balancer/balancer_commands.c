@@ -12,7 +12,7 @@ static const char *const settings_namespaces[] = {"config.settings"};
 
 // Sets fields in the config.settings document with this `id`, and creates the document if necessary. New fields are in
 // lexicographic order, as after an upsert with $set.
-static bool put_setting(struct commit *c, const char *id, const bson_t *set, struct error *err) {
+[[nodiscard]] static bool put_setting(struct commit *c, const char *id, const bson_t *set, struct error *err) {
   const bson_t *doc;
   if (!catalog_read_doc(c->cs, c->arena, "config.settings", id, &doc)) {
     bson_t *fresh = doc_of_str(c->arena, "_id", id);
@@ -21,7 +21,7 @@ static bool put_setting(struct commit *c, const char *id, const bson_t *set, str
   return commit_put(c, "config.settings", doc_with(c->arena, doc, set, NULL), err);
 }
 
-static bool commit_switch(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_switch(struct commit *c, void *args, struct error *err) {
   bool on = *(bool *)args;
   bson_t *balancer = arena_bson(c->arena), *automerge = arena_bson(c->arena);
   bson_append_utf8(balancer, "mode", -1, on ? "full" : "off", -1);

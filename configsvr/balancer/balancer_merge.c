@@ -10,8 +10,8 @@
 
 enum { MERGES_PER_SHARD_MAX = 20 }; // the most commands for one collection and shard in one pass
 
-static bool merge_on_shard(struct operation *op, struct balancer_term *term, const char *ns, const char *shard,
-                           int64_t *merged, struct error *err) {
+[[nodiscard]] static bool merge_on_shard(struct operation *op, struct balancer_term *term, const char *ns,
+                                         const char *shard, int64_t *merged, struct error *err) {
   bson_t *body =
       ARENA_BCON(op->arena, "_configsvrCommitMergeAllChunksOnShard", BCON_UTF8(ns), "shard", BCON_UTF8(shard));
   append_majority(body);

@@ -6,6 +6,7 @@
 
 // Returns true if autoMergerIntervalSecs has passed.
 bool merge_due(const struct balancer_term *term, const struct balancer_view *v);
-bool merge_all(struct operation *op, struct balancer_term *term, const struct balancer_view *v, struct error *err);
+[[nodiscard]] bool merge_all(struct operation *op, struct balancer_term *term, const struct balancer_view *v,
+                             struct error *err);
 
 #endif

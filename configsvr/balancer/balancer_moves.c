@@ -56,8 +56,8 @@ bool moves_split(struct operation *op, struct balancer_term *term, const struct 
 }
 
 // Finds one split point of the chunk. Succeeds and sets *key to NULL if there is none.
-static bool find_split_point(struct operation *op, struct balancer_term *term, const struct ordered_move *m,
-                             const bson_t **key, struct error *err) {
+[[nodiscard]] static bool find_split_point(struct operation *op, struct balancer_term *term,
+                                           const struct ordered_move *m, const bson_t **key, struct error *err) {
   const char *ns = m->collection->ns, *dot = strchr(ns, '.');
   bson_t *body = arena_bson(op->arena), keys;
   bson_append_utf8(body, "autoSplitVector", -1, dot + 1, -1);
@@ -78,8 +78,8 @@ static bool find_split_point(struct operation *op, struct balancer_term *term, c
 }
 
 // Sets a field of one catalog document to true with an ordinary update command, as an administrator would.
-static bool set_field(struct operation *op, struct balancer_term *term, const char *collection, const bson_t *filter,
-                      const char *field, struct error *err) {
+[[nodiscard]] static bool set_field(struct operation *op, struct balancer_term *term, const char *collection,
+                                    const bson_t *filter, const char *field, struct error *err) {
   bson_t *body = arena_bson(op->arena), updates, one, u, set;
   bson_append_utf8(body, "update", -1, collection, -1);
   bson_append_array_begin(body, "updates", -1, &updates);
@@ -97,8 +97,8 @@ static bool set_field(struct operation *op, struct balancer_term *term, const ch
   return view_config_call(op, term, "config", body, &reply, err);
 }
 
-static bool mark_jumbo(struct operation *op, struct balancer_term *term, const struct ordered_move *m,
-                       struct error *err) {
+[[nodiscard]] static bool mark_jumbo(struct operation *op, struct balancer_term *term, const struct ordered_move *m,
+                                     struct error *err) {
   bson_t *filter = ARENA_BCON(op->arena, "uuid", BCON_UUID(m->collection->uuid), "min", BCON_DOCUMENT(m->min), "max",
                               BCON_DOCUMENT(m->max));
   if (!set_field(op, term, "chunks", filter, "jumbo", err)) return false;

@@ -23,8 +23,8 @@ struct ordered_move {
 size_t moves_run(struct operation *op, struct balancer_term *term, const struct balancer_view *v,
                  struct ordered_move *list, size_t n);
 // Asks the owning shard to split a chunk at these keys.
-bool moves_split(struct operation *op, struct balancer_term *term, const struct collection_type *coll,
-                 const char *shard, const bson_t *min, const bson_t *max, const bson_t *const *keys, size_t n,
-                 struct error *err);
+[[nodiscard]] bool moves_split(struct operation *op, struct balancer_term *term, const struct collection_type *coll,
+                               const char *shard, const bson_t *min, const bson_t *max, const bson_t *const *keys,
+                               size_t n, struct error *err);
 
 #endif

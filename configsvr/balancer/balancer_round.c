@@ -62,8 +62,9 @@ static size_t available_shards(const struct round *r) {
 // --- choosing ---
 
 // Splits a chunk at the zone bounds inside it. The collection is balanced in the next round.
-static bool split_along_zones(struct round *r, const struct collection_view *c, const struct policy_input *in,
-                              const struct chunk *chunk, struct error *err) {
+[[nodiscard]] static bool split_along_zones(struct round *r, const struct collection_view *c,
+                                            const struct policy_input *in, const struct chunk *chunk,
+                                            struct error *err) {
   const struct key *bounds[ZONE_BOUNDS_PER_CHUNK];
   const bson_t *keys[ZONE_BOUNDS_PER_CHUNK], *min, *max;
   size_t n = policy_zone_bounds_within(in, chunk, bounds, ZONE_BOUNDS_PER_CHUNK);
@@ -103,7 +104,7 @@ static struct policy_input blocked_input(struct round *r, const struct collectio
   return in;
 }
 
-static bool choose_for_collection(struct round *r, struct collection_view *c, struct error *err) {
+[[nodiscard]] static bool choose_for_collection(struct round *r, struct collection_view *c, struct error *err) {
   if (!view_open(r->op, r->term, c, err))
     return err->code == ERR_NamespaceNotSharded; // a dropped collection needs no balancing
   if (drain_orphans_release(r->op, &r->view, c, r->term->thread->remotes)) {
@@ -147,7 +148,7 @@ static size_t select_balanced(struct collection_view *list, size_t n) {
   return kept;
 }
 
-static bool choose_among(struct round *r, struct collection_view *list, size_t n, struct error *err) {
+[[nodiscard]] static bool choose_among(struct round *r, struct collection_view *list, size_t n, struct error *err) {
   for (size_t i = 0; i < n; i++) {
     if (available_shards(r) < 2 || clock_mono_ms() - r->began_ms > SELECTION_MS) break;
     if (i % COLLECTIONS_PER_QUERY == 0) {
@@ -163,7 +164,7 @@ static bool choose_among(struct round *r, struct collection_view *list, size_t n
 }
 
 // Examines the collections from `ns` on, until it has chosen a migration.
-static bool continue_drain(struct round *r, const char *ns, struct error *err) {
+[[nodiscard]] static bool continue_drain(struct round *r, const char *ns, struct error *err) {
   struct collection_view *list;
   for (size_t n = COLLECTIONS_PER_DRAIN_QUERY; !r->n && n == COLLECTIONS_PER_DRAIN_QUERY;) {
     if (!view_read_collections(r->op, r->term, ns, COLLECTIONS_PER_DRAIN_QUERY, &list, &n, err)) return false;
@@ -173,7 +174,7 @@ static bool continue_drain(struct round *r, const char *ns, struct error *err) {
   return true;
 }
 
-static bool choose_migrations(struct round *r, struct error *err) {
+[[nodiscard]] static bool choose_migrations(struct round *r, struct error *err) {
   struct collection_view *list;
   size_t n;
   r->moves = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->moves);
@@ -249,7 +250,7 @@ static void report_failed_round(struct round *r, const struct error *failure) {
 
 // Waits until throttling_ms have passed since the previous batch of migrations began. A user is waiting for a draining
 // shard, so its migrations start at once. Clears *go if the balancer was disabled meanwhile.
-static bool throttle(struct round *r, bool *go, struct error *err) {
+[[nodiscard]] static bool throttle(struct round *r, bool *go, struct error *err) {
   int64_t due = r->term->last_batch_ms && !drains_shard(r) ? r->term->last_batch_ms + r->view.throttling_ms : 0;
   *go = true;
   for (int64_t wait; (wait = due - clock_mono_ms()) > 0;) {
@@ -263,7 +264,7 @@ static bool throttle(struct round *r, bool *go, struct error *err) {
   return true;
 }
 
-static bool run_migrations(struct round *r, struct error *err) {
+[[nodiscard]] static bool run_migrations(struct round *r, struct error *err) {
   int64_t start = clock_mono_ms();
   bool go;
   if (!throttle(r, &go, err)) return false;
@@ -303,7 +304,7 @@ static void record_round(struct round *r, const struct error *failure) {
 
 // --- the round ---
 
-static bool run_round(struct round *r, struct error *err) {
+[[nodiscard]] static bool run_round(struct round *r, struct error *err) {
   if (!view_read_settings(r->op, r->term, &r->view, err)) return false;
   if (!view_read_shards(r->op, r->term, &r->view, err)) return !may_balance(r);
   bool was_stopped = r->term->stopped;

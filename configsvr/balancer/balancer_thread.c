@@ -53,7 +53,7 @@ static void balancer_term_unref(struct balancer_term *term) {
   if (t->quitting) quit_when_idle(t);
 }
 
-static struct balancer_term *term_new(struct balancer_thread *t, struct error *err) {
+[[nodiscard]] static struct balancer_term *term_new(struct balancer_thread *t, struct error *err) {
   struct balancer_term *term = object_new(sizeof *term);
   *term = (struct balancer_term){.refs = 1, .thread = t, .number = t->wanted_term, .last_merge_ms = clock_mono_ms()};
   t->terms_alive++;

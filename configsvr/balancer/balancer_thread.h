@@ -66,9 +66,9 @@ void balancer_obey(void *order); // Carries out an order, and frees it.
 // Runs one round (balancer_round.c). Sets *moved if the round has made progress, in which case the next round should
 // follow at once. Otherwise the caller should wait for *interval_ms. Returns false and sets err if the round has
 // failed.
-bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *interval_ms, bool *moved,
-                    struct error *err);
-bool balancer_evaluate(struct operation *op, struct balancer_term *term, const char *ns, struct collection_balance *out,
-                       struct error *err);
+[[nodiscard]] bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *interval_ms, bool *moved,
+                                  struct error *err);
+[[nodiscard]] bool balancer_evaluate(struct operation *op, struct balancer_term *term, const char *ns,
+                                     struct collection_balance *out, struct error *err);
 
 #endif

@@ -19,8 +19,8 @@ bool view_shard_call(struct operation *op, struct balancer_term *term, const cha
 
 // --- settings ---
 
-static bool read_parameters(struct operation *op, struct balancer_term *term, struct balancer_view *v,
-                            struct error *err) {
+[[nodiscard]] static bool read_parameters(struct operation *op, struct balancer_term *term, struct balancer_view *v,
+                                          struct error *err) {
   static const char *const names[] = {"balancerMigrationsThrottlingMs", "balancerRoundIntervalMs",
                                       "balancerClassicPolicy", "autoMergerIntervalSecs"};
   const bson_t *reply;
@@ -166,8 +166,8 @@ void view_forget(struct balancer_term *term, const char *ns) {
   routing_unref(map_removes(term->routings, ns));
 }
 
-static bool open_routing(struct operation *op, struct balancer_term *term, struct collection_view *c,
-                         struct error *err) {
+[[nodiscard]] static bool open_routing(struct operation *op, struct balancer_term *term, struct collection_view *c,
+                                       struct error *err) {
   struct routing *known = map_gets(term->routings, c->type.ns);
   bool incremental;
   if (known) routing_ref(known); // another operation may replace it in the map during the load
@@ -182,7 +182,8 @@ static bool open_routing(struct operation *op, struct balancer_term *term, struc
   return true;
 }
 
-static bool open_zones(struct operation *op, struct balancer_term *term, struct collection_view *c, struct error *err) {
+[[nodiscard]] static bool open_zones(struct operation *op, struct balancer_term *term, struct collection_view *c,
+                                     struct error *err) {
   bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
   const bson_t **docs;
   bson_append_utf8(filter, "ns", -1, c->type.ns, -1);

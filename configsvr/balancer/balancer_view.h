@@ -58,17 +58,20 @@ struct collection_view {
   size_t n_orphans, orphans_capacity;
 };
 
-bool view_read_settings(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err);
-bool view_read_shards(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err);
+[[nodiscard]] bool view_read_settings(struct operation *op, struct balancer_term *term, struct balancer_view *v,
+                                      struct error *err);
+[[nodiscard]] bool view_read_shards(struct operation *op, struct balancer_term *term, struct balancer_view *v,
+                                    struct error *err);
 // Reads up to `most` collections in the order of their names, from `ns` on. If `ns` is NULL, reads all in random order.
-bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns, int64_t most,
-                           struct collection_view **out, size_t *n, struct error *err);
+[[nodiscard]] bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns, int64_t most,
+                                         struct collection_view **out, size_t *n, struct error *err);
 bool view_is_balanced(const struct collection_view *c); // Returns false if the collection's flags exempt it.
 // Asks every shard for the sizes and the orphans of these collections.
-bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list, size_t n,
-                     struct error *err);
+[[nodiscard]] bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list,
+                                   size_t n, struct error *err);
 // Loads the collection's chunks and zones. view_close() releases the routing table.
-bool view_open(struct operation *op, struct balancer_term *term, struct collection_view *c, struct error *err);
+[[nodiscard]] bool view_open(struct operation *op, struct balancer_term *term, struct collection_view *c,
+                             struct error *err);
 void view_close(struct collection_view *c);
 // Discards a cached table whose chunks have changed without a new version.
 void view_forget(struct balancer_term *term, const char *ns);
@@ -78,10 +81,10 @@ int64_t view_chunk_bytes(const struct balancer_view *v, const struct collection_
 struct policy_block view_orphan_block(struct arena *a, const struct balancer_view *v, const struct collection_view *c,
                                       size_t i);
 // Run a command on a shard or on the config servers.
-bool view_shard_call(struct operation *op, struct balancer_term *term, const char *shard, const char *db,
-                     const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);
-bool view_config_call(struct operation *op, struct balancer_term *term, const char *db, const bson_t *body,
-                      const bson_t **reply, struct error *err);
+[[nodiscard]] bool view_shard_call(struct operation *op, struct balancer_term *term, const char *shard, const char *db,
+                                   const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);
+[[nodiscard]] bool view_config_call(struct operation *op, struct balancer_term *term, const char *db,
+                                    const bson_t *body, const bson_t **reply, struct error *err);
 
 enum { VIEW_CALL_TIMEOUT_MS = 30000 };
 

@@ -55,8 +55,8 @@ static bool is_read_by_secondary(struct operation *op, struct remotes *remotes, 
   return false;
 }
 
-static bool end_delay(struct operation *op, struct replica_set *set, const struct orphaned_range *o,
-                      struct error *err) {
+[[nodiscard]] static bool end_delay(struct operation *op, struct replica_set *set, const struct orphaned_range *o,
+                                    struct error *err) {
   bson_t *filter = arena_bson(op->arena), *body = arena_bson(op->arena);
   const bson_t *reply;
   doc_append_uuid(filter, "_id", o->task);

@@ -23,7 +23,7 @@ struct move {
 
 // Finds the chunk that contains the range. That is the chunk that contains `min`. If only `max` is given, it is the
 // chunk that ends at `max` or contains it.
-static bool find_chunk(struct config_server *cs, struct arena *a, struct move *m, struct error *err) {
+[[nodiscard]] static bool find_chunk(struct config_server *cs, struct arena *a, struct move *m, struct error *err) {
   struct chunk_type *before;
   if (m->min) {
     if (chunk_containing(cs, a, m->coll.uuid, m->min, &m->chunk)) return true;
@@ -34,7 +34,8 @@ static bool find_chunk(struct config_server *cs, struct arena *a, struct move *m
   return error_set(err, ERR_InvalidOptions, "no chunk of %s contains %s", m->ns, doc_text(a, m->min ? m->min : m->max));
 }
 
-static bool check_bound(struct arena *a, const struct collection_type *coll, const bson_t *bound, struct error *err) {
+[[nodiscard]] static bool check_bound(struct arena *a, const struct collection_type *coll, const bson_t *bound,
+                                      struct error *err) {
   struct shard_key key;
   if (!shard_key_parse(a, coll->key, &key, err)) return false;
   return !bound || shard_key_is_bound(&key, bound) ||
@@ -42,7 +43,7 @@ static bool check_bound(struct arena *a, const struct collection_type *coll, con
                    doc_text(a, coll->key));
 }
 
-static bool prepare(struct request *r, struct move *m, struct error *err) {
+[[nodiscard]] static bool prepare(struct request *r, struct move *m, struct error *err) {
   struct config_server *cs = config_of(r);
   struct arena *a = r->op->arena;
   struct shard_type shard;
@@ -72,7 +73,7 @@ static bool is_at_target(const struct move *m) {
   return strcmp(m->chunk.shard, m->to) == 0;
 }
 
-static bool ask_donor(struct request *r, const struct move *m, struct error *err) {
+[[nodiscard]] static bool ask_donor(struct request *r, const struct move *m, struct error *err) {
   struct config_server *cs = config_of(r);
   struct move_request q = {.collection = &m->coll,
                            .from = m->chunk.shard,

@@ -29,9 +29,9 @@ struct merge {
 };
 
 // Writes one chunk in place of list[0..n-1].
-static bool replace_by_one(struct commit *c, const struct collection_type *coll, const struct chunk_type *list,
-                           size_t n, uint64_t since, struct chunk_version *version, const char *what,
-                           struct error *err) {
+[[nodiscard]] static bool replace_by_one(struct commit *c, const struct collection_type *coll,
+                                         const struct chunk_type *list, size_t n, uint64_t since,
+                                         struct chunk_version *version, const char *what, struct error *err) {
   struct chunk_type one = list[0];
   struct chunk_version before = *version;
   one.max = list[n - 1].max;
@@ -57,7 +57,8 @@ static bool replace_by_one(struct commit *c, const struct collection_type *coll,
   return commit_log(c, what, coll->ns, details, err);
 }
 
-static bool check_collection(struct commit *c, const struct merge *m, struct collection_type *coll, struct error *err) {
+[[nodiscard]] static bool check_collection(struct commit *c, const struct merge *m, struct collection_type *coll,
+                                           struct error *err) {
   if (!catalog_need_collection(c->cs, c->arena, m->ns, coll, err)) return false;
   if (m->has_uuid && memcmp(m->uuid, coll->uuid, 16) != 0) {
     return error_set(err, ERR_InvalidUUID, "UUID of collection %s does not match UUID of request", m->ns);
@@ -75,7 +76,7 @@ static bool fills_exactly(const struct merge *m, const struct chunk_type *list, 
   return true;
 }
 
-static bool commit_merge(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_merge(struct commit *c, void *args, struct error *err) {
   struct merge *m = args;
   struct collection_type coll;
   struct chunk_type *list;
@@ -136,8 +137,8 @@ static bool is_zone_bound(const struct tag_type *tags, size_t n, const bson_t *k
 }
 
 // Reads the zones as the balancer sees them.
-static bool read_zones(struct commit *c, const struct collection_type *coll, struct tag_type **tags, size_t *n,
-                       struct error *err) {
+[[nodiscard]] static bool read_zones(struct commit *c, const struct collection_type *coll, struct tag_type **tags,
+                                     size_t *n, struct error *err) {
   struct shard_key key;
   if (!shard_key_parse(c->arena, coll->key, &key, err) || !catalog_read_tags(c->cs, c->arena, coll->ns, tags, n, err))
     return false;
@@ -152,8 +153,8 @@ static bool is_mergeable(const struct commit *c, const struct merge *m, const st
   return !chunk->jumbo && (m->defragments || (int64_t)age >= c->cs->history_window_seconds);
 }
 
-static bool merge_run(struct commit *c, struct merge *m, const struct collection_type *coll,
-                      const struct chunk_type *list, size_t n, struct error *err) {
+[[nodiscard]] static bool merge_run(struct commit *c, struct merge *m, const struct collection_type *coll,
+                                    const struct chunk_type *list, size_t n, struct error *err) {
   if (n < 2) return true;
   uint64_t since = 0; // the latest time at which one of the chunks arrived on this shard
   for (size_t i = 0; i < n; i++) {
@@ -163,7 +164,7 @@ static bool merge_run(struct commit *c, struct merge *m, const struct collection
   return replace_by_one(c, coll, list, n, since, &m->shard_version, "autoMerge", err);
 }
 
-static bool commit_merge_all(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_merge_all(struct commit *c, void *args, struct error *err) {
   struct merge *m = args;
   struct collection_type coll;
   struct tag_type *tags;

@@ -29,13 +29,14 @@ struct migration {
   size_t n_changed; // 0 if an earlier request has committed the migration
 };
 
-static bool put_changed(struct commit *c, struct migration *m, const struct chunk_type *chunk, struct error *err) {
+[[nodiscard]] static bool put_changed(struct commit *c, struct migration *m, const struct chunk_type *chunk,
+                                      struct error *err) {
   INVARIANT(m->n_changed < MAX_CHANGED && chunk->major > m->previous.major);
   m->changed[m->n_changed++] = *chunk;
   return chunk_put(c, chunk, err);
 }
 
-static bool check_recipient(struct commit *c, const struct migration *m, struct error *err) {
+[[nodiscard]] static bool check_recipient(struct commit *c, const struct migration *m, struct error *err) {
   struct shard_type to;
   bool found;
   if (!catalog_read_shard(c->cs, c->arena, m->to, &to, &found, err)) return false;
@@ -43,7 +44,8 @@ static bool check_recipient(struct commit *c, const struct migration *m, struct 
   return !to.draining || error_set(err, ERR_ShardNotFound, "Shard %s is draining and receives no chunks", m->to);
 }
 
-static bool check_chunk(struct commit *c, const struct migration *m, const struct chunk_type *now, struct error *err) {
+[[nodiscard]] static bool check_chunk(struct commit *c, const struct migration *m, const struct chunk_type *now,
+                                      struct error *err) {
   const char *range = range_text(c->arena, m->min, m->max);
   if (strcmp(now->shard, m->from) != 0) {
     return error_set(err, 4914702, "Chunk %s of %s is on shard %s, neither on the donor %s nor on the recipient %s",
@@ -76,8 +78,9 @@ static void add_to_history(struct commit *c, struct chunk_type *chunk, const cha
   chunk->on_current_shard_since = c->now;
 }
 
-static bool put_remainder(struct commit *c, struct migration *m, const struct chunk_type *was, const bson_t *min,
-                          const bson_t *max, struct chunk_version *v, struct error *err) {
+[[nodiscard]] static bool put_remainder(struct commit *c, struct migration *m, const struct chunk_type *was,
+                                        const bson_t *min, const bson_t *max, struct chunk_version *v,
+                                        struct error *err) {
   struct chunk_type part = *was;
   bson_oid_init(&part.id, NULL);
   part.min = min;
@@ -89,8 +92,9 @@ static bool put_remainder(struct commit *c, struct migration *m, const struct ch
 }
 
 // Raises the donor's shard version. *v becomes the last assigned version. It stays M|0 if the donor keeps no chunk.
-static bool raise_donor_version(struct commit *c, struct migration *m, const struct collection_type *coll,
-                                const struct chunk_type *was, struct chunk_version *v, struct error *err) {
+[[nodiscard]] static bool raise_donor_version(struct commit *c, struct migration *m, const struct collection_type *coll,
+                                              const struct chunk_type *was, struct chunk_version *v,
+                                              struct error *err) {
   if (chunk_bound_compare(was->min, m->min) < 0 && !put_remainder(c, m, was, was->min, m->min, v, err)) return false;
   if (chunk_bound_compare(m->max, was->max) < 0 && !put_remainder(c, m, was, m->max, was->max, v, err)) return false;
   struct chunk_type control;
@@ -101,8 +105,8 @@ static bool raise_donor_version(struct commit *c, struct migration *m, const str
 }
 
 // Writes to config.placementHistory if the recipient gets its first chunk or the donor loses its last one.
-static bool record_placement(struct commit *c, const struct migration *m, const struct collection_type *coll,
-                             bool donor_keeps, struct error *err) {
+[[nodiscard]] static bool record_placement(struct commit *c, const struct migration *m,
+                                           const struct collection_type *coll, bool donor_keeps, struct error *err) {
   struct chunk_type any;
   struct shard_type *shards;
   size_t n, owners = 0;
@@ -131,8 +135,8 @@ static bool covers(const struct migration *m, const struct chunk_type *was) {
   return chunk_bound_compare(at, was->max) == 0;
 }
 
-static bool change_owner(struct commit *c, struct migration *m, const struct collection_type *coll,
-                         const struct chunk_type *was, struct error *err) {
+[[nodiscard]] static bool change_owner(struct commit *c, struct migration *m, const struct collection_type *coll,
+                                       const struct chunk_type *was, struct error *err) {
   struct chunk_version v = collection_version(c->cs, c->arena, coll);
   if (v.major == UINT32_MAX) return error_set(err, 31180, "The major version of %s would overflow", m->ns);
   m->row = *coll;
@@ -155,7 +159,7 @@ static bool change_owner(struct commit *c, struct migration *m, const struct col
   return record_placement(c, m, coll, donor_keeps, err) && move_history_add(c, &moved, m->from, err);
 }
 
-static bool commit_migration(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_migration(struct commit *c, void *args, struct error *err) {
   struct migration *m = args;
   struct collection_type coll;
   struct chunk_type now;
@@ -180,8 +184,8 @@ static bool commit_migration(struct commit *c, void *args, struct error *err) {
   return check_recipient(c, m, err) && check_chunk(c, m, &now, err) && change_owner(c, m, &coll, &now, err);
 }
 
-static bool request_version(struct request *r, const bson_t *in, const char *field, struct chunk_version *out,
-                            struct error *err) {
+[[nodiscard]] static bool request_version(struct request *r, const bson_t *in, const char *field,
+                                          struct chunk_version *out, struct error *err) {
   bson_t v;
   if (!doc_doc(in, field, &v))
     return error_set(err, ERR_IDLFailedToParse, "BSON field '%s.%s' is missing but a required field", r->name, field);
@@ -228,8 +232,8 @@ struct raise {
   struct chunk_version than; // the chunk must be newer than this
 };
 
-static bool put_with_next_major(struct commit *c, const struct collection_type *coll, struct chunk_type *chunk,
-                                struct error *err) {
+[[nodiscard]] static bool put_with_next_major(struct commit *c, const struct collection_type *coll,
+                                              struct chunk_type *chunk, struct error *err) {
   struct chunk_version v = collection_version(c->cs, c->arena, coll);
   if (v.major == UINT32_MAX) return error_set(err, 31181, "The major version of %s would overflow", coll->ns);
   chunk->major = v.major + 1;
@@ -238,7 +242,7 @@ static bool put_with_next_major(struct commit *c, const struct collection_type *
 }
 
 // Raises the version of the chunk that contains the lower bound, because a migration may cover only a part of a chunk.
-static bool commit_raise(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_raise(struct commit *c, void *args, struct error *err) {
   struct raise *x = args;
   struct collection_type coll;
   struct chunk_type chunk;
@@ -263,7 +267,7 @@ bool config_ensure_chunk_version_is_greater_than(struct request *r, bson_t *repl
   return commit_run(r->op, config_of(r), chunk_namespaces, 2, commit_raise, &x, err);
 }
 
-static bool commit_clear_jumbo(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_clear_jumbo(struct commit *c, void *args, struct error *err) {
   struct raise *x = args;
   struct collection_type coll;
   struct chunk_type chunk;

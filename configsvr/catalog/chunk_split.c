@@ -22,7 +22,7 @@ struct split {
   struct chunk_version collection_version, shard_version;
 };
 
-static bool parse_points(struct request *r, struct split *s, struct error *err) {
+[[nodiscard]] static bool parse_points(struct request *r, struct split *s, struct error *err) {
   bson_t array;
   if (!doc_doc(r->body, "splitPoints", &array) || bson_empty(&array)) {
     return error_set(err, ERR_InvalidOptions, "need to specify the split points to chunk over");
@@ -39,8 +39,8 @@ static bool parse_points(struct request *r, struct split *s, struct error *err) 
   return true;
 }
 
-static bool check_points(struct commit *c, const struct split *s, const struct collection_type *coll,
-                         struct error *err) {
+[[nodiscard]] static bool check_points(struct commit *c, const struct split *s, const struct collection_type *coll,
+                                       struct error *err) {
   struct shard_key key;
   if (!shard_key_parse(c->arena, coll->key, &key, err)) return false;
   const bson_t *before = s->min;
@@ -80,8 +80,9 @@ static bool is_done(struct commit *c, const struct split *s, const struct collec
   return true;
 }
 
-static bool log_pieces(struct commit *c, const struct split *s, const struct collection_type *coll,
-                       const struct chunk_type *whole, const struct chunk_type *pieces, size_t n, struct error *err) {
+[[nodiscard]] static bool log_pieces(struct commit *c, const struct split *s, const struct collection_type *coll,
+                                     const struct chunk_type *whole, const struct chunk_type *pieces, size_t n,
+                                     struct error *err) {
   if (n == 2) {
     bson_t *details = arena_bson(c->arena);
     chunk_append_piece(details, "before", coll, whole);
@@ -102,8 +103,8 @@ static bool log_pieces(struct commit *c, const struct split *s, const struct col
   return true;
 }
 
-static bool cut(struct commit *c, struct split *s, const struct collection_type *coll, const struct chunk_type *whole,
-                struct error *err) {
+[[nodiscard]] static bool cut(struct commit *c, struct split *s, const struct collection_type *coll,
+                              const struct chunk_type *whole, struct error *err) {
   struct chunk_version v = collection_version(c->cs, c->arena, coll);
   size_t n = s->n + 1;
   struct chunk_type *pieces = arena_alloc(c->arena, n * sizeof *pieces);
@@ -124,7 +125,7 @@ static bool cut(struct commit *c, struct split *s, const struct collection_type 
   return log_pieces(c, s, coll, whole, pieces, n, err);
 }
 
-static bool commit_split(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_split(struct commit *c, void *args, struct error *err) {
   struct split *s = args;
   struct collection_type coll;
   struct chunk_type whole;

@@ -162,8 +162,8 @@ size_t chunks_of(struct config_server *cs, struct arena *a, const uint8_t uuid[1
   return collect(walk_begin(cs, a, shard ? by_shard : by_min, &b, &first, NULL, false), limit, out);
 }
 
-static bool count_rows(struct operation *op, struct scan *s, const char *shard, int64_t *all, int64_t *jumbo,
-                       struct error *err) {
+[[nodiscard]] static bool count_rows(struct operation *op, struct scan *s, const char *shard, int64_t *all,
+                                     int64_t *jumbo, struct error *err) {
   struct scan_row row;
   while (scan_next(s, &row, err)) {
     const bson_t *doc = scan_document(s, &row);

@@ -27,8 +27,8 @@ size_t chunks_of(struct config_server *cs, struct arena *a, const uint8_t uuid[1
                  const bson_t *from, size_t limit, struct chunk_type **out);
 
 // Counts a shard's chunks in all collections, and the jumbo chunks among them. May yield.
-bool chunks_count(struct operation *op, struct config_server *cs, const char *shard, int64_t *all, int64_t *jumbo,
-                  struct error *err);
+[[nodiscard]] bool chunks_count(struct operation *op, struct config_server *cs, const char *shard, int64_t *all,
+                                int64_t *jumbo, struct error *err);
 
 int chunk_bound_compare(const bson_t *a, const bson_t *b); // Compares two complete shard keys.
 
@@ -39,8 +39,8 @@ struct chunk_version collection_version(struct config_server *cs, struct arena *
 struct chunk_version shard_version(struct config_server *cs, struct arena *a, const struct collection_type *c,
                                    const char *shard);
 
-bool chunk_put(struct commit *c, const struct chunk_type *chunk, struct error *err);
+[[nodiscard]] bool chunk_put(struct commit *c, const struct chunk_type *chunk, struct error *err);
 // Bumps the collection's version by giving its newest chunk the next minor version.
-bool chunk_bump_newest(struct commit *c, const struct collection_type *coll, struct error *err);
+[[nodiscard]] bool chunk_bump_newest(struct commit *c, const struct collection_type *coll, struct error *err);
 
 #endif

@@ -26,7 +26,7 @@ struct create {
   struct chunk_version version; // result
 };
 
-static bool parse_create(struct request *r, struct create *x, struct error *err) {
+[[nodiscard]] static bool parse_create(struct request *r, struct create *x, struct error *err) {
   struct arena *a = r->op->arena;
   bson_t view;
   if (!request_namespace(r, &x->ns, err) || !request_copy_doc(r, "key", &x->coll.key, err)) return false;
@@ -46,7 +46,7 @@ static bool parse_create(struct request *r, struct create *x, struct error *err)
   return parse_new_chunks(r, a, x->coll.key, &x->chunks, &x->n, err);
 }
 
-static bool check_database(struct commit *c, const struct create *x, struct error *err) {
+[[nodiscard]] static bool check_database(struct commit *c, const struct create *x, struct error *err) {
   struct database_type d;
   bool found;
   const char *db = namespace_database(c->arena, x->ns);
@@ -64,8 +64,8 @@ static bool same_options(const struct collection_type *have, const struct collec
          have->unsplittable == want->unsplittable;
 }
 
-static bool refuse_existing(struct commit *c, const struct create *x, const struct collection_type *have,
-                            struct error *err) {
+[[nodiscard]] static bool refuse_existing(struct commit *c, const struct create *x, const struct collection_type *have,
+                                          struct error *err) {
   return error_set(err, ERR_AlreadyInitialized,
                    "Collection '%s' already exists with a differnt shard key. Requested %s but found %s", x->ns,
                    doc_text(c->arena, x->coll.key), doc_text(c->arena, have->key));
@@ -82,7 +82,7 @@ static bool is_key_prefix(const struct shard_key *key, const bson_t *bound) {
 // Completes the bounds of the zones that were defined with a prefix of the shard key. updateZoneKeyRange completes its
 // arguments from now on, so it could not find these ranges otherwise. If a time series has zones on system.buckets.NAME,
 // they replace those on its own name.
-static bool complete_zones(struct commit *c, const struct create *x, struct error *err) {
+[[nodiscard]] static bool complete_zones(struct commit *c, const struct create *x, struct error *err) {
   struct shard_key key;
   struct tag_type *zones;
   size_t n = 0;
@@ -106,7 +106,7 @@ static bool complete_zones(struct commit *c, const struct create *x, struct erro
   return true;
 }
 
-static bool commit_create(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_create(struct commit *c, void *args, struct error *err) {
   struct create *x = args;
   struct collection_type have;
   bool found;
@@ -151,7 +151,7 @@ struct drop {
 
 // The first entry removes the collection's document, which completes the drop. Later entries delete any remaining
 // chunks, which no collection refers to any more.
-static bool commit_drop(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_drop(struct commit *c, void *args, struct error *err) {
   struct drop *x = args;
   struct collection_type have;
   bool found;
@@ -173,7 +173,7 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
 }
 
 // The steps end, because each one deletes chunks and no new ones can be added.
-static bool drop_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool drop_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct drop *x = ctx;
   if (!commit_run(op, x->cs, collection_namespaces, N_NAMESPACES, commit_drop, x, err)) return false;
   *more = x->more;
@@ -196,8 +196,8 @@ struct rename {
   uint8_t uuid[16], target[16]; // `target` is the replaced collection, whose chunks are deleted
 };
 
-static bool take_target_away(struct commit *c, struct rename *x, const struct collection_type *from, bool *done,
-                             struct error *err) {
+[[nodiscard]] static bool take_target_away(struct commit *c, struct rename *x, const struct collection_type *from,
+                                           bool *done, struct error *err) {
   struct collection_type to;
   bool found;
   *done = false;
@@ -217,7 +217,7 @@ static bool take_target_away(struct commit *c, struct rename *x, const struct co
 
 // The first entry performs the rename. Later entries delete any remaining chunks of the target, which no collection
 // refers to any more.
-static bool commit_rename(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_rename(struct commit *c, void *args, struct error *err) {
   struct rename *x = args;
   struct collection_type coll;
   bool found, done;
@@ -238,7 +238,7 @@ static bool commit_rename(struct commit *c, void *args, struct error *err) {
 }
 
 // The steps end, because each one deletes chunks and no new ones can be added.
-static bool rename_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool rename_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct rename *x = ctx;
   if (!commit_run(op, x->cs, collection_namespaces, N_NAMESPACES, commit_rename, x, err)) return false;
   *more = x->more;

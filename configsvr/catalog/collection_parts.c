@@ -8,7 +8,8 @@
 
 enum { NEW_CHUNKS_MAX = 100000 };
 
-static bool parse_chunk(struct arena *a, const bson_iter_t *it, struct new_chunk *out, struct error *err) {
+[[nodiscard]] static bool parse_chunk(struct arena *a, const bson_iter_t *it, struct new_chunk *out,
+                                      struct error *err) {
   bson_t min, max;
   const bson_t *doc = ITER_DOC(it);
   const char *shard = doc_str(doc, "shard", NULL);
@@ -18,8 +19,8 @@ static bool parse_chunk(struct arena *a, const bson_iter_t *it, struct new_chunk
   return true;
 }
 
-static bool check_cover(struct arena *a, const struct shard_key *key, const struct new_chunk *chunks, size_t n,
-                        struct error *err) {
+[[nodiscard]] static bool check_cover(struct arena *a, const struct shard_key *key, const struct new_chunk *chunks,
+                                      size_t n, struct error *err) {
   const bson_t *at = shard_key_global_min(key, a), *end = shard_key_global_max(key, a);
   for (size_t i = 0; i < n; i++) {
     bool ok = shard_key_is_bound(key, chunks[i].min) && shard_key_is_bound(key, chunks[i].max) &&
@@ -50,8 +51,8 @@ bool parse_new_chunks(struct request *r, struct arena *a, const bson_t *pattern,
 }
 
 // Lists the distinct shards of the chunks. Fails with ShardNotFound if one does not exist.
-static bool owners(struct commit *c, const struct new_chunk *chunks, size_t n, const char ***out, size_t *n_out,
-                   struct error *err) {
+[[nodiscard]] static bool owners(struct commit *c, const struct new_chunk *chunks, size_t n, const char ***out,
+                                 size_t *n_out, struct error *err) {
   struct shard_type *shards;
   size_t n_shards;
   if (!catalog_read_shards(c->cs, c->arena, &shards, &n_shards, err)) return false;

@@ -4,8 +4,8 @@
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/commands.h"
 
-static bool read_doc(struct commit *c, const char *ns, struct collection_type *coll, const bson_t **doc,
-                     const char *otherwise, struct error *err) {
+[[nodiscard]] static bool read_doc(struct commit *c, const char *ns, struct collection_type *coll, const bson_t **doc,
+                                   const char *otherwise, struct error *err) {
   bool found;
   if (!catalog_read_collection(c->cs, c->arena, ns, coll, &found, err)) return false;
   if (!found) return error_set(err, ERR_NamespaceNotSharded, "%s", otherwise);
@@ -22,7 +22,7 @@ struct configure {
   bool auto_merge, balancing;
 };
 
-static bool commit_configure(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_configure(struct commit *c, void *args, struct error *err) {
   const struct configure *x = args;
   struct collection_type coll;
   const bson_t *doc;
@@ -44,7 +44,7 @@ static bool commit_configure(struct commit *c, void *args, struct error *err) {
          commit_log(c, "configureCollectionBalancing", x->ns, details, err);
 }
 
-static bool parse_configure(struct request *r, struct configure *x, struct error *err) {
+[[nodiscard]] static bool parse_configure(struct request *r, struct configure *x, struct error *err) {
   bson_iter_t it;
   if (doc_get(r->body, "chunkSize", &it)) {
     if (!iter_is_number(&it)) return error_set(err, ERR_TypeMismatch, "chunkSize must be a number (MB)");
@@ -78,7 +78,7 @@ struct allow {
   bool allowed;
 };
 
-static bool commit_allow(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_allow(struct commit *c, void *args, struct error *err) {
   const struct allow *x = args;
   struct collection_type coll;
   const bson_t *doc;

@@ -20,8 +20,8 @@ static bool lock_all(struct write *w, const char *const *namespaces, size_t n) {
 }
 
 // Takes the locks and runs fn. Nothing may yield between this call and the commit. Sets *again if a lock was not free.
-static bool evaluate(struct commit *c, const char *const *namespaces, size_t n, commit_fn fn, void *args, bool *again,
-                     struct error *err) {
+[[nodiscard]] static bool evaluate(struct commit *c, const char *const *namespaces, size_t n, commit_fn fn, void *args,
+                                   bool *again, struct error *err) {
   ATOMIC_SECTION();
   *again = !lock_all(c->write, namespaces, n);
   if (*again) return true;
@@ -33,15 +33,15 @@ static bool evaluate(struct commit *c, const char *const *namespaces, size_t n, 
 
 // Checks that this member is still primary. A rejection by fn, or its finding that nothing needs to change, is based on
 // the applied state, which is outdated on a deposed primary.
-static bool confirm(struct operation *op, struct config_server *cs, struct error *err) {
+[[nodiscard]] static bool confirm(struct operation *op, struct config_server *cs, struct error *err) {
   struct error stale = {0};
   if (repl_barrier(op, cs->node.repl, &stale)) return true;
   *err = stale;
   return false;
 }
 
-static bool run(struct operation *op, struct config_server *cs, const char *const *namespaces, size_t n, commit_fn fn,
-                void *args, struct error *err) {
+[[nodiscard]] static bool run(struct operation *op, struct config_server *cs, const char *const *namespaces, size_t n,
+                              commit_fn fn, void *args, struct error *err) {
   if (!setup_wait(op, cs, err) || !repl_await_resume(op, cs->node.repl, err)) return false;
   struct commit c = {.cs = cs, .arena = op->arena, .write = write_begin(op, cs->node.repl)};
   for (;;) { // each turn waits for a lock's holder, until the operation's deadline

@@ -21,7 +21,8 @@ enum { N_NAMESPACES = 3 };
 
 // Chooses the shard with the smallest listDatabases.totalSize that is not draining. In a tie, the shard that was added
 // first wins.
-static bool least_loaded(struct operation *op, struct config_server *cs, const char **out, struct error *err) {
+[[nodiscard]] static bool least_loaded(struct operation *op, struct config_server *cs, const char **out,
+                                       struct error *err) {
   struct shard_type *shards;
   size_t n;
   int64_t least = INT64_MAX;
@@ -51,12 +52,12 @@ struct create {
   struct database_type result;
 };
 
-static bool check_not_internal(const char *db, struct error *err) {
+[[nodiscard]] static bool check_not_internal(const char *db, struct error *err) {
   return (strcasecmp(db, "admin") != 0 && strcasecmp(db, "config") != 0 && strcasecmp(db, "local") != 0) ||
          error_set(err, ERR_InvalidOptions, "Cannot manually create database '%s'", db);
 }
 
-static bool check_name(const char *db, struct error *err) {
+[[nodiscard]] static bool check_name(const char *db, struct error *err) {
   if (*db == '\0' || strlen(db) > 63 || strpbrk(db, "/\\. \"$")) {
     return error_set(err, ERR_InvalidNamespace, "Invalid db name specified: %s", db);
   }
@@ -64,7 +65,8 @@ static bool check_name(const char *db, struct error *err) {
 }
 
 // Sets *found if the database exists. Fails if its primary shard is not the requested one.
-static bool find_existing(struct config_server *cs, struct arena *a, struct create *x, bool *found, struct error *err) {
+[[nodiscard]] static bool find_existing(struct config_server *cs, struct arena *a, struct create *x, bool *found,
+                                        struct error *err) {
   if (!catalog_read_database(cs, a, x->db, &x->result, found, err)) return false;
   if (*found && x->asked && strcmp(x->result.primary, x->asked) != 0) {
     return error_set(err, ERR_NamespaceExists, "database already created on a primary which is different from %s",
@@ -75,7 +77,7 @@ static bool find_existing(struct config_server *cs, struct arena *a, struct crea
 
 // Rejects a name that differs from an existing one only in case, because both would be the same directory on some file
 // systems.
-static bool check_case(struct commit *c, const struct create *x, struct error *err) {
+[[nodiscard]] static bool check_case(struct commit *c, const struct create *x, struct error *err) {
   const bson_t **docs;
   bson_t none = BSON_INITIALIZER;
   size_t n = local_find(&c->cs->node, c->arena, "config.databases", &none, NULL, 0, &docs);
@@ -89,7 +91,7 @@ static bool check_case(struct commit *c, const struct create *x, struct error *e
   return true;
 }
 
-static bool commit_create(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_create(struct commit *c, void *args, struct error *err) {
   struct create *x = args;
   struct shard_type shard;
   bool found;
@@ -121,7 +123,7 @@ static void flush_cache(struct operation *op, struct config_server *cs, const st
   }
 }
 
-static bool create(struct request *r, struct create *x, struct error *err) {
+[[nodiscard]] static bool create(struct request *r, struct create *x, struct error *err) {
   struct config_server *cs = config_of(r);
   struct shard_type shard;
   bool found;
@@ -157,7 +159,7 @@ struct transition {
   const bson_t *informed; // has a field for each shard that has received the records of a drop; may be NULL
 };
 
-static bool commit_move(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_move(struct commit *c, void *args, struct error *err) {
   struct transition *x = args;
   struct database_type d;
   struct shard_type to;
@@ -179,7 +181,8 @@ static bool commit_move(struct commit *c, void *args, struct error *err) {
          commit_placement(c, x->db, NULL, &x->to, 1, err);
 }
 
-static bool parse_version(struct request *r, const char *field, struct database_version *out, struct error *err) {
+[[nodiscard]] static bool parse_version(struct request *r, const char *field, struct database_version *out,
+                                        struct error *err) {
   bson_t v;
   return request_required_doc(r, field, &v, err) && database_version_parse(&v, out, err);
 }
@@ -194,7 +197,7 @@ bool config_commit_move_primary(struct request *r, bson_t *reply, struct error *
 
 // The next database of this name can get any primary shard, so each shard needs the records of the retryable writes
 // (shardd/ddl/retry_records.h). After this error, the coordinator sends them again.
-static bool check_all_informed(struct commit *c, const struct transition *x, struct error *err) {
+[[nodiscard]] static bool check_all_informed(struct commit *c, const struct transition *x, struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!x->informed) return true;
@@ -207,7 +210,7 @@ static bool check_all_informed(struct commit *c, const struct transition *x, str
   return true;
 }
 
-static bool commit_drop(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_drop(struct commit *c, void *args, struct error *err) {
   struct transition *x = args;
   struct database_type d;
   bool found;

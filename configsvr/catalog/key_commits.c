@@ -21,12 +21,12 @@ struct key_commit {
   bool (*put)(struct commit *c, const struct key_commit *x, struct collection_type *coll, struct error *err);
 };
 
-static bool refuse(const struct key_commit *x, struct error *err) {
+[[nodiscard]] static bool refuse(const struct key_commit *x, struct error *err) {
   bson_t *extra = ARENA_BCON(x->r->op->arena, "refused", BCON_BOOL(true));
   return error_extra(err, x->r->op->arena, extra);
 }
 
-static bool commit_key(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_key(struct commit *c, void *args, struct error *err) {
   const struct key_commit *x = args;
   struct collection_type coll;
   bool found;
@@ -44,7 +44,7 @@ static bool commit_key(struct commit *c, void *args, struct error *err) {
   return (x->put(c, x, &coll, err) && commit_log(c, x->logged_as, x->ns, details, err)) || refuse(x, err);
 }
 
-static bool parse(struct request *r, struct key_commit *x, struct error *err) {
+[[nodiscard]] static bool parse(struct request *r, struct key_commit *x, struct error *err) {
   const bson_t *pattern;
   if (!doc_oid(r->body, "oldEpoch", &x->old_epoch) || !doc_oid(r->body, "newEpoch", &x->new_epoch))
     return error_set(err, ERR_BadValue, "oldEpoch and newEpoch must be ObjectIds");
@@ -52,14 +52,14 @@ static bool parse(struct request *r, struct key_commit *x, struct error *err) {
          shard_key_parse(r->op->arena, pattern, &x->key, err);
 }
 
-static bool run(struct request *r, struct key_commit *x, struct error *err) {
+[[nodiscard]] static bool run(struct request *r, struct key_commit *x, struct error *err) {
   static const char *const locked[] = {"config.collections", "config.chunks", "config.tags", "config.shards"};
   return commit_run(r->op, config_of(r), locked, sizeof locked / sizeof *locked, commit_key, x, err);
 }
 
 // --- resharding ---
 
-static bool put_zones(struct commit *c, const struct key_commit *x, struct error *err) {
+[[nodiscard]] static bool put_zones(struct commit *c, const struct key_commit *x, struct error *err) {
   bson_t zones;
   struct shard_type *shards;
   size_t n;
@@ -80,8 +80,8 @@ static bool put_zones(struct commit *c, const struct key_commit *x, struct error
 
 // No collection refers to the old chunks after this entry. The coordinator has them deleted later, when writes are no
 // longer blocked.
-static bool put_resharded(struct commit *c, const struct key_commit *x, struct collection_type *coll,
-                          struct error *err) {
+[[nodiscard]] static bool put_resharded(struct commit *c, const struct key_commit *x, struct collection_type *coll,
+                                        struct error *err) {
   struct chunk_version version;
   if (!doc_uuid(x->r->body, "uuid", coll->uuid)) return error_set(err, ERR_BadValue, "uuid must be a UUID");
   coll->unique = doc_bool(x->r->body, "unique", false);
@@ -101,7 +101,8 @@ bool config_commit_reshard_collection(struct request *r, bson_t *reply, struct e
 
 // --- refining ---
 
-static bool refine_chunks(struct commit *c, const struct key_commit *x, const uint8_t uuid[16], struct error *err) {
+[[nodiscard]] static bool refine_chunks(struct commit *c, const struct key_commit *x, const uint8_t uuid[16],
+                                        struct error *err) {
   struct chunk_type *chunks;
   size_t bytes = 0, n = chunks_of(c->cs, c->arena, uuid, NULL, NULL, REFINED_BYTES_MOST / CHUNK_ROW_BYTES + 1, &chunks);
   for (size_t i = 0; i < n; i++) {
@@ -117,7 +118,8 @@ static bool refine_chunks(struct commit *c, const struct key_commit *x, const ui
   return true;
 }
 
-static bool put_refined(struct commit *c, const struct key_commit *x, struct collection_type *coll, struct error *err) {
+[[nodiscard]] static bool put_refined(struct commit *c, const struct key_commit *x, struct collection_type *coll,
+                                      struct error *err) {
   struct tag_type *zones;
   size_t n;
   if (!refine_chunks(c, x, coll->uuid, err) || !catalog_read_tags(c->cs, c->arena, x->ns, &zones, &n, err))

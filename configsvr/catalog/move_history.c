@@ -30,7 +30,7 @@ static bson_t *time_filter(struct arena *a, const char *field, const char *compa
   return filter;
 }
 
-static bool delete_expired(struct commit *c, struct error *err) {
+[[nodiscard]] static bool delete_expired(struct commit *c, struct error *err) {
   uint64_t limit = ((c->now >> 32) - (uint64_t)c->cs->history_window_seconds) << 32, last = 0;
   const bson_t **rows;
   const bson_t *filter = time_filter(c->arena, "_id", "$lt", limit);
@@ -64,12 +64,13 @@ struct inquiry {
   uint64_t time;
 };
 
-static bool unknown(const struct inquiry *q, const char *why, struct error *err) {
+[[nodiscard]] static bool unknown(const struct inquiry *q, const char *why, struct error *err) {
   return error_set(err, ERR_StaleChunkHistory, "Cannot route a read of %s at Timestamp(%u, %u) because %s",
                    q->collection.ns, (unsigned)(q->time >> 32), (unsigned)q->time, why);
 }
 
-static bool append_move(const struct inquiry *q, const bson_t *row, struct bson_array *list, struct error *err) {
+[[nodiscard]] static bool append_move(const struct inquiry *q, const bson_t *row, struct bson_array *list,
+                                      struct error *err) {
   struct shard_type donor;
   uint64_t committed = 0;
   bool found;
@@ -82,7 +83,7 @@ static bool append_move(const struct inquiry *q, const bson_t *row, struct bson_
   return true;
 }
 
-static bool append_moves(const struct inquiry *q, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_moves(const struct inquiry *q, bson_t *reply, struct error *err) {
   const bson_t *mark, **rows;
   uint64_t deleted = 0;
   if (catalog_read_doc(q->cs, q->arena, MOVE_HISTORY_NS, DELETED_ID, &mark))
@@ -114,7 +115,7 @@ static bool has_shards(const bson_t *placement) {
 
 // Handles a time before the collection's current generation. If the collection was untracked then, it appends the shard
 // that had all documents. That shard detects whether it has dropped or renamed the collection since.
-static bool append_origin(const struct inquiry *q, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_origin(const struct inquiry *q, bson_t *reply, struct error *err) {
   const char *ns = q->collection.ns;
   const bson_t *then = placement_at(q, ns, q->time), *created = placement_at(q, ns, q->collection.timestamp);
   uint8_t uuid[16];

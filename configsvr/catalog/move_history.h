@@ -12,6 +12,7 @@
 #define MOVE_HISTORY_NS "config.chunkMoves"
 
 // Adds the migration of `moved` from the shard `from` to a commit that has locked MOVE_HISTORY_NS. Does not yield.
-bool move_history_add(struct commit *c, const struct chunk_type *moved, const char *from, struct error *err);
+[[nodiscard]] bool move_history_add(struct commit *c, const struct chunk_type *moved, const char *from,
+                                    struct error *err);
 
 #endif

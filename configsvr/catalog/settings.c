@@ -30,7 +30,7 @@ static const struct {
     {"ReadWriteConcernDefaults", "updateWallClockTime", ANY},
 };
 
-static bool invalid(const char *id, const char *field, const char *why, struct error *err) {
+[[nodiscard]] static bool invalid(const char *id, const char *field, const char *why, struct error *err) {
   return error_set(err, ERR_DocumentValidationFailure, "Document failed validation: config.settings '%s': %s %s", id,
                    field, why);
 }
@@ -74,7 +74,7 @@ static bool fits(const bson_iter_t *it, enum kind kind, const char **why) {
   }
 }
 
-static bool validate_field(const char *id, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool validate_field(const char *id, const bson_iter_t *it, struct error *err) {
   const char *name = bson_iter_key(it);
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
     if (strcmp(fields[i].id, id) != 0) continue;
@@ -101,7 +101,7 @@ bool settings_validate(const bson_t *doc, struct error *err) {
 
 // --- Reading the settings ---
 
-static bool read_balancer(const bson_t *doc, struct balancer_settings *out, struct error *err) {
+[[nodiscard]] static bool read_balancer(const bson_t *doc, struct balancer_settings *out, struct error *err) {
   bson_iter_t it;
   out->enabled = strcmp(doc_str(doc, "mode", "full"), "full") == 0 && !doc_bool(doc, "stopped", false);
   out->attempt_jumbo = doc_bool(doc, "attemptToBalanceJumboChunks", false);

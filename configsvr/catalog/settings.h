@@ -19,10 +19,10 @@ struct balancer_settings {
 };
 
 // Validates a document of config.settings. Fails with DocumentValidationFailure (121), which names the invalid field.
-bool settings_validate(const bson_t *doc, struct error *err);
+[[nodiscard]] bool settings_validate(const bson_t *doc, struct error *err);
 // Reads the settings from the documents of config.settings, with defaults for the absent ones. Fails with BadValue for
 // a value that the validator should have rejected, and the balancer then does not run.
-bool settings_read(const bson_t *const *docs, size_t n, struct balancer_settings *out, struct error *err);
+[[nodiscard]] bool settings_read(const bson_t *const *docs, size_t n, struct balancer_settings *out, struct error *err);
 // Returns true if balancing is allowed at this minute of the day, in local time.
 bool settings_in_window(const struct balancer_settings *s, int minute);
 

@@ -34,7 +34,8 @@ static const struct index_spec indexes[] = {
     {"config.placementHistory", {"nss", "-timestamp"}, true},
 };
 
-static bool ensure_index(struct config_server *cs, struct write *w, const struct index_spec *s, struct error *err) {
+[[nodiscard]] static bool ensure_index(struct config_server *cs, struct write *w, const struct index_spec *s,
+                                       struct error *err) {
   __attribute__((cleanup(bson_destroy))) bson_t key = BSON_INITIALIZER;
   for (size_t i = 0; i < 4 && s->fields[i]; i++) {
     bool descending = s->fields[i][0] == '-';
@@ -53,7 +54,8 @@ bool setup_cluster_id(struct config_server *cs, bson_oid_t *id) {
   return find_version(cs, a, &doc) && doc_oid(doc, "clusterId", id);
 }
 
-static bool ensure_version(struct operation *op, struct config_server *cs, struct write *w, struct error *err) {
+[[nodiscard]] static bool ensure_version(struct operation *op, struct config_server *cs, struct write *w,
+                                         struct error *err) {
   const bson_t *doc;
   if (find_version(cs, op->arena, &doc)) return true;
   bson_t *version = arena_bson(op->arena);
@@ -64,7 +66,7 @@ static bool ensure_version(struct operation *op, struct config_server *cs, struc
   return local_put(&cs->node, w, "config.version", version, err);
 }
 
-static bool set_up(struct operation *op, struct config_server *cs, struct error *err) {
+[[nodiscard]] static bool set_up(struct operation *op, struct config_server *cs, struct error *err) {
   struct write *w = write_begin(op, cs->node.repl);
   if (!write_await_namespace(op, w, "config.version", true, err)) return false;
   write_atomic(w);

@@ -10,7 +10,7 @@ extern const char setup_operation[]; // name of the upkeep's operation
 // Called when the member's role changes: starts or ends the upkeep (and with it the balancer).
 void setup_role_changed(struct config_server *cs, bool primary, int64_t term);
 // Waits until this member is primary and the catalog is complete in this term.
-bool setup_wait(struct operation *op, struct config_server *cs, struct error *err);
+[[nodiscard]] bool setup_wait(struct operation *op, struct config_server *cs, struct error *err);
 // Reads the cluster's id from config.version. Returns false if there is none yet.
 bool setup_cluster_id(struct config_server *cs, bson_oid_t *id);
 

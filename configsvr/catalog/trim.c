@@ -14,8 +14,8 @@ static const struct {
 } limits[] = {{"config.changelog", 200 << 20}, {"config.actionlog", 20 << 20}};
 
 // Adds the deletion of the oldest rows, in order of insertion. Does not yield.
-static bool delete_oldest(struct config_server *cs, struct arena *a, struct collection *c, struct write *w,
-                          struct error *err) {
+[[nodiscard]] static bool delete_oldest(struct config_server *cs, struct arena *a, struct collection *c,
+                                        struct write *w, struct error *err) {
   struct scan_spec spec = {.by_order = true};
   struct scan *s = scan_open(a, c, &spec);
   struct scan_row row;
@@ -46,7 +46,7 @@ struct trim {
   int turns;
 };
 
-static bool trim_once(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool trim_once(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct trim *t = ctx;
   struct config_server *cs = t->cs;
   *more = t->turns++ < TRIM_TURNS && too_big(cs, t->ns, t->bytes);

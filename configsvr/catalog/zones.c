@@ -51,7 +51,7 @@ static const bson_t *with_tags(struct commit *c, const bson_t *doc, const struct
   return doc_with(c->arena, doc, set, NULL);
 }
 
-static bool commit_membership(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_membership(struct commit *c, void *args, struct error *err) {
   const struct membership *x = args;
   struct shard_type s, *all;
   const bson_t *doc;
@@ -70,7 +70,7 @@ static bool commit_membership(struct commit *c, void *args, struct error *err) {
          commit_log(c, x->add ? "addShardToZone" : "removeShardFromZone", "", details, err);
 }
 
-static bool change_membership(struct request *r, bool add, struct error *err) {
+[[nodiscard]] static bool change_membership(struct request *r, bool add, struct error *err) {
   struct membership x = {.shard = r->coll, .add = add};
   if (!x.shard || !*x.shard) return error_set(err, ERR_BadValue, "%s needs a shard's name", r->name);
   if (!request_required_str(r, "zone", &x.zone, err)) return false;
@@ -96,8 +96,8 @@ struct range {
 
 // If the collection is sharded, checks that the bounds are prefixes of its shard key, and extends them to the whole
 // key.
-static bool complete_bounds(struct commit *c, const struct range *x, const bson_t **min, const bson_t **max,
-                            struct error *err) {
+[[nodiscard]] static bool complete_bounds(struct commit *c, const struct range *x, const bson_t **min,
+                                          const bson_t **max, struct error *err) {
   struct collection_type coll;
   struct shard_key key;
   bool found;
@@ -130,8 +130,8 @@ static bool complete_bounds(struct commit *c, const struct range *x, const bson_
 }
 
 // Finds the zone range with exactly these bounds. When a zone is being assigned, fails if another range overlaps them.
-static bool find_row(struct commit *c, const struct range *x, const bson_t *min, const bson_t *max,
-                     struct tag_type *same, bool *found, struct error *err) {
+[[nodiscard]] static bool find_row(struct commit *c, const struct range *x, const bson_t *min, const bson_t *max,
+                                   struct tag_type *same, bool *found, struct error *err) {
   struct tag_type *tags;
   size_t n;
   *found = false;
@@ -148,7 +148,7 @@ static bool find_row(struct commit *c, const struct range *x, const bson_t *min,
   return true;
 }
 
-static bool zone_exists(struct commit *c, const char *zone, bool *exists, struct error *err) {
+[[nodiscard]] static bool zone_exists(struct commit *c, const char *zone, bool *exists, struct error *err) {
   struct shard_type *shards;
   size_t n;
   *exists = false;
@@ -157,7 +157,8 @@ static bool zone_exists(struct commit *c, const char *zone, bool *exists, struct
   return true;
 }
 
-static bool log_range(struct commit *c, const struct range *x, const struct tag_type *row, struct error *err) {
+[[nodiscard]] static bool log_range(struct commit *c, const struct range *x, const struct tag_type *row,
+                                    struct error *err) {
   bson_t *details = arena_bson(c->arena);
   bson_value_t zone = x->zone ? value_str(x->zone) : value_null();
   BCON_APPEND(details, "min", BCON_DOCUMENT(row->min), "max", BCON_DOCUMENT(row->max));
@@ -167,19 +168,20 @@ static bool log_range(struct commit *c, const struct range *x, const struct tag_
 
 // Finds the row whose stored bounds equal the arguments. A zone that is older than the shard key may not fit that key,
 // so completing the arguments would fail or miss it.
-static bool find_literal_row(struct commit *c, const struct range *x, struct tag_type *same, bool *found,
-                             struct error *err) {
+[[nodiscard]] static bool find_literal_row(struct commit *c, const struct range *x, struct tag_type *same, bool *found,
+                                           struct error *err) {
   if (!find_row(c, x, x->min, x->max, same, found, err)) return false;
   *found = *found && doc_compare(same->min, x->min) == 0 && doc_compare(same->max, x->max) == 0;
   return true;
 }
 
-static bool remove_row(struct commit *c, const struct range *x, const struct tag_type *row, struct error *err) {
+[[nodiscard]] static bool remove_row(struct commit *c, const struct range *x, const struct tag_type *row,
+                                     struct error *err) {
   return delete_tag(c, row, err) && log_range(c, x, row, err);
 }
 
 // Gives a range of system.buckets.NAME the names of its time series, if that is sharded already.
-static bool resolve_buckets(struct commit *c, struct range *x, struct error *err) {
+[[nodiscard]] static bool resolve_buckets(struct commit *c, struct range *x, struct error *err) {
   const char *ns = buckets_series_namespace(c->arena, x->ns);
   struct collection_type coll;
   bool found = false;
@@ -197,7 +199,7 @@ static bool resolve_buckets(struct commit *c, struct range *x, struct error *err
   return true;
 }
 
-static bool commit_range(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_range(struct commit *c, void *args, struct error *err) {
   struct range copy = *(const struct range *)args, *x = &copy;
   const bson_t *min, *max;
   struct tag_type row;

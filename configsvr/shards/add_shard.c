@@ -46,14 +46,14 @@ struct add {
   bool overtaken;       // a database has been dropped since, and the copy may lack its records
 };
 
-static bool call(struct operation *op, struct config_server *cs, const char *host, const bson_t *body,
-                 const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call(struct operation *op, struct config_server *cs, const char *host, const bson_t *body,
+                               const bson_t **reply, struct error *err) {
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = CALL_TIMEOUT_MS};
   return remote_call(op, cs->node.remotes, host, &cmd, reply, err);
 }
 
-static bool say_hello(struct operation *op, struct config_server *cs, const char *host, const bson_t **reply,
-                      struct error *err) {
+[[nodiscard]] static bool say_hello(struct operation *op, struct config_server *cs, const char *host,
+                                    const bson_t **reply, struct error *err) {
   bson_t *hello = doc_of_int32(op->arena, "hello", 1);
   cluster_id_append(hello);
   struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = CALL_TIMEOUT_MS, .probe = true};
@@ -62,8 +62,8 @@ static bool say_hello(struct operation *op, struct config_server *cs, const char
 
 // Gets the primary's `hello` reply, either from one of the given hosts or from the primary that one of them names. If
 // no primary replies, it gets the reply of another member.
-static bool find_primary(struct operation *op, struct config_server *cs, struct add *x, const bson_t **hello,
-                         struct error *err) {
+[[nodiscard]] static bool find_primary(struct operation *op, struct config_server *cs, struct add *x,
+                                       const bson_t **hello, struct error *err) {
   const bson_t *any = NULL;
   const char *any_host = NULL;
   struct error last = {0};
@@ -85,8 +85,8 @@ static bool find_primary(struct operation *op, struct config_server *cs, struct 
   return true;
 }
 
-static bool check_default_concern(struct config_server *cs, struct arena *a, const struct add *x, const bson_t *hello,
-                                  struct error *err) {
+[[nodiscard]] static bool check_default_concern(struct config_server *cs, struct arena *a, const struct add *x,
+                                                const bson_t *hello, struct error *err) {
   if (doc_bool(hello, IMPLICIT_MAJORITY_FIELD, true) || rw_defaults_has_write_concern(&cs->node, a)) return true;
   return error_set(err, ERR_OperationFailed,
                    "Cannot add %s as a shard since the implicit default write concern on this shard is set to {w : 1}, "
@@ -96,7 +96,8 @@ static bool check_default_concern(struct config_server *cs, struct arena *a, con
 }
 
 // Waits for the set's primary and checks it. Scripts often add a shard while its members are still starting.
-static bool await_primary(struct operation *op, struct config_server *cs, struct add *x, struct error *err) {
+[[nodiscard]] static bool await_primary(struct operation *op, struct config_server *cs, struct add *x,
+                                        struct error *err) {
   int64_t deadline = loop_now_ms(op->loop) + PRIMARY_WAIT_MS;
   const bson_t *hello;
   while (!find_primary(op, cs, x, &hello, err) || !shard_candidate_check(op->arena, &x->set, hello, err)) {
@@ -113,7 +114,8 @@ static bool await_primary(struct operation *op, struct config_server *cs, struct
   return check_default_concern(cs, op->arena, x, hello, err);
 }
 
-static bool find_databases(struct operation *op, struct config_server *cs, struct add *x, struct error *err) {
+[[nodiscard]] static bool find_databases(struct operation *op, struct config_server *cs, struct add *x,
+                                         struct error *err) {
   bson_t *list = arena_bson(op->arena), array;
   const bson_t *reply;
   bson_append_int32(list, "listDatabases", -1, 1);
@@ -131,7 +133,8 @@ static bool find_databases(struct operation *op, struct config_server *cs, struc
   return true;
 }
 
-static bool give_identity(struct operation *op, struct config_server *cs, const struct add *x, struct error *err) {
+[[nodiscard]] static bool give_identity(struct operation *op, struct config_server *cs, const struct add *x,
+                                        struct error *err) {
   bson_oid_t cluster;
   if (!setup_cluster_id(cs, &cluster)) return error_set(err, ERR_NotYetInitialized, "The cluster has no id yet");
   bson_t *body = doc_of_int32(op->arena, "_addShard", 1);
@@ -144,8 +147,8 @@ static bool give_identity(struct operation *op, struct config_server *cs, const 
 
 // A replica set that becomes the first shard passes its expiry of pre-images on to the cluster, as on MongoDB. This must
 // precede _addShard, after which the set copies the cluster's options.
-static bool adopt_stream_options(struct operation *op, struct config_server *cs, const struct add *x,
-                                 struct error *err) {
+[[nodiscard]] static bool adopt_stream_options(struct operation *op, struct config_server *cs, const struct add *x,
+                                               struct error *err) {
   static const char ns[] = "config." CLUSTER_PARAMETERS;
   const bson_t *filter = doc_of_str(op->arena, "_id", CHANGE_STREAM_OPTIONS), *reply;
   bson_value_t found;
@@ -176,7 +179,8 @@ static bool has_recent_database_drop(struct config_server *cs, struct arena *a) 
 
 // Has an existing shard send the records of retryable writes on dropped databases. Each shard has them, so the first
 // one that replies sends them. If none does, the shard is added only if no such record can exist.
-static bool give_retry_records(struct operation *op, struct config_server *cs, const struct add *x, struct error *err) {
+[[nodiscard]] static bool give_retry_records(struct operation *op, struct config_server *cs, const struct add *x,
+                                             struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!catalog_read_shards(cs, op->arena, &shards, &n, err)) return false;
@@ -207,7 +211,8 @@ static bool was_removed(struct config_server *cs, struct arena *a, const struct 
 
 // Sets x->existing if the set is already registered under the requested name. Fails if its hosts or its set name are
 // registered under another name.
-static bool look_for_existing(struct config_server *cs, struct arena *a, struct add *x, struct error *err) {
+[[nodiscard]] static bool look_for_existing(struct config_server *cs, struct arena *a, struct add *x,
+                                            struct error *err) {
   struct shard_type *shards;
   size_t n;
   x->existing = NULL;
@@ -226,7 +231,8 @@ static bool look_for_existing(struct config_server *cs, struct arena *a, struct 
 }
 
 // Works like look_for_existing(), but accepts an arbiter among the given hosts, which config.shards omits. May yield.
-static bool look_for_repetition(struct operation *op, struct config_server *cs, struct add *x, struct error *err) {
+[[nodiscard]] static bool look_for_repetition(struct operation *op, struct config_server *cs, struct add *x,
+                                              struct error *err) {
   struct error ignored;
   const bson_t *hello;
   if (look_for_existing(cs, op->arena, x, &ignored)) return true;
@@ -235,7 +241,7 @@ static bool look_for_repetition(struct operation *op, struct config_server *cs, 
   return look_for_existing(cs, op->arena, x, err);
 }
 
-static bool check_databases(struct commit *c, const struct add *x, struct error *err) {
+[[nodiscard]] static bool check_databases(struct commit *c, const struct add *x, struct error *err) {
   for (size_t i = 0; i < x->n_databases; i++) {
     struct database_type d;
     bool found;
@@ -249,7 +255,7 @@ static bool check_databases(struct commit *c, const struct add *x, struct error 
   return true;
 }
 
-static bool put_databases(struct commit *c, const struct add *x, struct error *err) {
+[[nodiscard]] static bool put_databases(struct commit *c, const struct add *x, struct error *err) {
   for (size_t i = 0; i < x->n_databases; i++) {
     struct database_type d = {
         .name = x->databases[i], .primary = x->id, .version = {.timestamp = c->now, .last_mod = 1}};
@@ -262,7 +268,7 @@ static bool put_databases(struct commit *c, const struct add *x, struct error *e
   return true;
 }
 
-static bool commit_add(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_add(struct commit *c, void *args, struct error *err) {
   struct add *x = args;
   struct shard_type s;
   bool found;
@@ -281,7 +287,8 @@ static bool commit_add(struct commit *c, void *args, struct error *err) {
 }
 
 // A dropDatabase sends its records only to the registered shards, so each drop before the commit requires another copy.
-static bool copy_and_commit(struct operation *op, struct config_server *cs, struct add *x, struct error *err) {
+[[nodiscard]] static bool copy_and_commit(struct operation *op, struct config_server *cs, struct add *x,
+                                          struct error *err) {
   static const char *const namespaces[] = {"config.shards", "config.databases"};
   for (int i = 0; i < MAX_COPIES; i++) {
     x->drops = cs->database_drops;
@@ -292,7 +299,7 @@ static bool copy_and_commit(struct operation *op, struct config_server *cs, stru
                    "Cannot add '%s' while databases are dropped continuously. Try again later", x->set.text);
 }
 
-static bool add(struct request *r, struct add *x, struct error *err) {
+[[nodiscard]] static bool add(struct request *r, struct add *x, struct error *err) {
   struct config_server *cs = config_of(r);
   struct operation *op = r->op;
   if (!setup_wait(op, cs, err) || !look_for_repetition(op, cs, x, err)) return false;

@@ -27,8 +27,8 @@ struct removal {
   struct bson_array to_move; // collectionsToMove: `collections`, and the untracked collections of `databases`
 };
 
-static bool check_others(struct commit *c, const struct removal *x, const struct shard_type *all, size_t n,
-                         const struct shard_type *s, struct error *err) {
+[[nodiscard]] static bool check_others(struct commit *c, const struct removal *x, const struct shard_type *all,
+                                       size_t n, const struct shard_type *s, struct error *err) {
   size_t others = 0;
   for (size_t i = 0; i < n; i++) others += !all[i].draining && strcmp(all[i].name, x->shard) != 0;
   if (others == 0)
@@ -76,12 +76,12 @@ static bool find_chunks(struct commit *c, struct removal *x) {
   return any;
 }
 
-static bool log_row(struct commit *c, const struct removal *x, const char *what, struct error *err) {
+[[nodiscard]] static bool log_row(struct commit *c, const struct removal *x, const char *what, struct error *err) {
   bson_t *details = doc_of_str(c->arena, "shard", x->shard);
   return commit_log(c, what, "", details, err);
 }
 
-static bool start_draining(struct commit *c, struct removal *x, struct error *err) {
+[[nodiscard]] static bool start_draining(struct commit *c, struct removal *x, struct error *err) {
   const bson_t *doc;
   bson_t *set = ARENA_BCON(c->arena, "draining", BCON_BOOL(true));
   x->state = STARTED;
@@ -93,7 +93,7 @@ static bool start_draining(struct commit *c, struct removal *x, struct error *er
 // Records the shard in config.removedShards, because its log has events that change streams may not have read yet
 // (mongos/streams/removed_shards.h). Those events end at the cluster's last change of placement, because the shard had
 // lost all of its data by then.
-static bool remember(struct commit *c, const struct shard_type *s, struct error *err) {
+[[nodiscard]] static bool remember(struct commit *c, const struct shard_type *s, struct error *err) {
   bson_t *row = arena_bson(c->arena), *newest = arena_bson(c->arena);
   const bson_t **placements;
   uint64_t emptied = c->now;
@@ -110,7 +110,8 @@ static bool remember(struct commit *c, const struct shard_type *s, struct error 
 
 // Removes the shard. It also raises the topologyTime of a remaining shard, from which other daemons learn that the
 // topology has changed.
-static bool finish(struct commit *c, struct removal *x, const struct shard_type *all, size_t n, struct error *err) {
+[[nodiscard]] static bool finish(struct commit *c, struct removal *x, const struct shard_type *all, size_t n,
+                                 struct error *err) {
   x->state = COMPLETED;
   for (size_t i = 0; i < n; i++) {
     if (strcmp(all[i].name, x->shard) == 0) continue;
@@ -124,7 +125,7 @@ static bool finish(struct commit *c, struct removal *x, const struct shard_type 
   return commit_delete_str(c, "config.shards", x->shard, err) && log_row(c, x, "removeShard", err);
 }
 
-static bool commit_remove(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_remove(struct commit *c, void *args, struct error *err) {
   struct removal *x = args;
   struct shard_type s, *all;
   size_t n;
@@ -144,7 +145,7 @@ static bool commit_remove(struct commit *c, void *args, struct error *err) {
 // not removed while they do, because only it knows the outcome, and their documents would stay locked forever. The
 // shard itself need not be reachable. Once it has no data, it cannot become the coordinator of another transaction,
 // because a coordinator is a shard that the transaction has written to.
-static bool ask_for_undecided(struct request *r, struct removal *x, struct error *err) {
+[[nodiscard]] static bool ask_for_undecided(struct request *r, struct removal *x, struct error *err) {
   struct shard_type *all;
   size_t n;
   x->decided = true;

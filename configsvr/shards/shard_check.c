@@ -29,7 +29,7 @@ static bool split(struct arena *a, const char *text, const char **set, const cha
 }
 
 // Parses "host" or "host:port". Fails with MongoDB's errors.
-static bool parse_host(struct arena *a, const char *text, const char **out, struct error *err) {
+[[nodiscard]] static bool parse_host(struct arena *a, const char *text, const char **out, struct error *err) {
   const char *colon = strrchr(text, ':'), *bracket = strrchr(text, ']');
   if (bracket && colon && colon < bracket) colon = NULL; // the colon is inside an IPv6 address such as [::1]
   if (!*text || colon == text)
@@ -129,8 +129,8 @@ static const char *all_hosts(struct arena *a, const char *set, const bson_t *hel
   return text;
 }
 
-static bool check_set_name(struct arena *a, const struct shard_candidate *c, const char *name, const bson_t *hello,
-                           struct error *err) {
+[[nodiscard]] static bool check_set_name(struct arena *a, const struct shard_candidate *c, const char *name,
+                                         const bson_t *hello, struct error *err) {
   if (!c->given_set && name) {
     return error_set(err, ERR_OperationFailed,
                      "host is part of set %s; use replica set url format <setname>/<server1>,<server2>, ...", name);

@@ -17,12 +17,14 @@ struct shard_candidate {
   const char *host_string; // "<set>/<all its hosts>"
 };
 
-bool shard_candidate_parse(struct arena *a, const char *text, struct shard_candidate *out, struct error *err);
+[[nodiscard]] bool shard_candidate_parse(struct arena *a, const char *text, struct shard_candidate *out,
+                                         struct error *err);
 // Sets MongoDB's error for a set of which no host has replied, and returns false. `why` is the error of the last host.
-bool shard_candidate_unreachable(const struct shard_candidate *c, const char *own_host, const struct error *why,
-                                 struct error *err);
+[[nodiscard]] bool shard_candidate_unreachable(const struct shard_candidate *c, const char *own_host,
+                                               const struct error *why, struct error *err);
 // Checks the candidate against its primary's `hello` reply. The errors have MongoDB's codes and messages.
-bool shard_candidate_check(struct arena *a, struct shard_candidate *c, const bson_t *hello, struct error *err);
+[[nodiscard]] bool shard_candidate_check(struct arena *a, struct shard_candidate *c, const bson_t *hello,
+                                         struct error *err);
 // Both functions compare the candidate with a registered shard's connection string. The first returns true if they
 // share the set name or a host, and the second if they are the same replica set.
 bool shard_candidate_overlaps(struct arena *a, const struct shard_candidate *c, const char *host_string);

@@ -21,7 +21,7 @@ struct hosts {
 
 // Stores the new hosts only if the stored ones are still `was`. The shard may have been removed meanwhile, and its name
 // given to another set.
-static bool commit_hosts(struct commit *c, void *args, struct error *err) {
+[[nodiscard]] static bool commit_hosts(struct commit *c, void *args, struct error *err) {
   const struct hosts *h = args;
   const bson_t *doc;
   struct shard_type s;
@@ -35,7 +35,7 @@ static bool commit_hosts(struct commit *c, void *args, struct error *err) {
          commit_put(c, "config.shards", doc_with(c->arena, doc, set, NULL), err);
 }
 
-static bool update(struct operation *op, struct config_server *cs, struct hosts *h, struct error *err) {
+[[nodiscard]] static bool update(struct operation *op, struct config_server *cs, struct hosts *h, struct error *err) {
   static const char *const namespaces[] = {"config.shards"};
   if (!strcmp(h->was, h->is)) return true;
   if (!commit_run(op, cs, namespaces, 1, commit_hosts, h, err)) return false;
@@ -43,14 +43,15 @@ static bool update(struct operation *op, struct config_server *cs, struct hosts 
   return true;
 }
 
-static bool update_one(struct operation *op, struct config_server *cs, const struct shard_type *s, struct error *err) {
+[[nodiscard]] static bool update_one(struct operation *op, struct config_server *cs, const struct shard_type *s,
+                                     struct error *err) {
   struct replica_set *set = shard_set(op, cs, s->name, err); // also starts to monitor the set
   if (!set) return false;
   struct hosts h = {s->name, s->host, arena_strdup(op->arena, replica_set_string(set))};
   return update(op, cs, &h, err);
 }
 
-static bool update_all(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool update_all(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct config_server *cs = ctx;
   struct shard_type *shards;
   size_t n;
@@ -77,8 +78,8 @@ static bool lists_any(const bson_t *hello, const char *const *hosts, size_t n) {
 
 // Fails if the shard has a primary at its stored hosts, and none of the new `hosts` is a member of that primary's set.
 // The request then comes from a restored copy of the shard, to which the routers must not turn.
-static bool check_not_copy(struct operation *op, struct config_server *cs, const struct shard_type *s,
-                           const char *const *hosts, size_t n, struct error *err) {
+[[nodiscard]] static bool check_not_copy(struct operation *op, struct config_server *cs, const struct shard_type *s,
+                                         const char *const *hosts, size_t n, struct error *err) {
   const char *set, **stored;
   size_t n_stored;
   if (replica_sets_isolated) return true; // The whole cluster is moving, and another one may have the stored hosts.

@@ -21,8 +21,9 @@ struct replica_set *shard_set(struct operation *op, struct config_server *cs, co
   return replica_sets_get(cs->shard_sets, cs->loop, cs->node.remotes, s.name, s.host, s.topology_time, err);
 }
 
-static bool call(struct operation *op, struct config_server *cs, const char *shard, const char *db, const bson_t *body,
-                 int64_t timeout_ms, bool idempotent, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call(struct operation *op, struct config_server *cs, const char *shard, const char *db,
+                               const bson_t *body, int64_t timeout_ms, bool idempotent, const bson_t **reply,
+                               struct error *err) {
   struct replica_set *set = shard_set(op, cs, shard, err);
   return set && replica_set_call_primary(op, set, db, body, timeout_ms, idempotent, reply, err);
 }

@@ -8,13 +8,14 @@
 void shard_sets_init(struct config_server *cs);
 void shard_sets_free(struct config_server *cs);
 // Returns the shard's replica set. Fails with NULL and ShardNotFound if there is no such shard.
-struct replica_set *shard_set(struct operation *op, struct config_server *cs, const char *shard, struct error *err);
+[[nodiscard]] struct replica_set *shard_set(struct operation *op, struct config_server *cs, const char *shard,
+                                            struct error *err);
 // Runs a command on the shard's primary. If `idempotent` is true, the command may be sent again after a failure that
 // leaves its outcome unknown.
-bool shard_call(struct operation *op, struct config_server *cs, const char *shard, const char *db, const bson_t *body,
-                bool idempotent, const bson_t **reply, struct error *err);
+[[nodiscard]] bool shard_call(struct operation *op, struct config_server *cs, const char *shard, const char *db,
+                              const bson_t *body, bool idempotent, const bson_t **reply, struct error *err);
 // Like shard_call() for an idempotent command, but with a timeout.
-bool shard_call_for(struct operation *op, struct config_server *cs, const char *shard, const char *db,
-                    const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);
+[[nodiscard]] bool shard_call_for(struct operation *op, struct config_server *cs, const char *shard, const char *db,
+                                  const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);
 
 #endif

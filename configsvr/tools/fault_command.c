@@ -3,13 +3,13 @@
 #include "common/tools/control/fault_command.h"
 #include "configsvr/config_server.h"
 
-static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
+[[nodiscard]] static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
   *seeds =
       (struct discovery_seeds){.config = config_connection_string(r->op->arena, config_of(r)), .with_routers = true};
   return seeds->config || error_set(err, ERR_NotYetInitialized, "The config servers have not been initiated yet.");
 }
 
-static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
   return fault_command_run(r, find_seeds, reply, err);
 }
 

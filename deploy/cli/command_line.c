@@ -50,7 +50,7 @@ static const char *boolean_of(const char *text) {
   return NULL;
 }
 
-static bool check_number(const struct option *x, const char *text, const char *place, struct error *err) {
+[[nodiscard]] static bool check_number(const struct option *x, const char *text, const char *place, struct error *err) {
   char *end;
   errno = 0;
   long n = strtol(text, &end, 10);
@@ -84,8 +84,8 @@ static bool is_overridden(const struct reader *r, const struct option *x, const 
   return false;
 }
 
-static bool add_value(struct reader *r, const struct option *x, const char *text, const char *place,
-                      struct error *err) {
+[[nodiscard]] static bool add_value(struct reader *r, const struct option *x, const char *text, const char *place,
+                                    struct error *err) {
   struct command_line *line = r->line;
   if (!strcmp(x->name, "shardKey")) return rules_add_text(line->arena, &line->rules, text, place, err);
   if (x->type == OPTION_INT && !check_number(x, text, place, err)) return false;
@@ -117,8 +117,8 @@ static bool is_similar(const char *a, const char *b) {
   }
 }
 
-static bool unknown_option(struct arena *a, const struct option_group *const *groups, const char *place,
-                           const char *dashes, const char *name, struct error *err) {
+[[nodiscard]] static bool unknown_option(struct arena *a, const struct option_group *const *groups, const char *place,
+                                         const char *dashes, const char *name, struct error *err) {
   const char *hint = "Use --help to list the options.", *password = strcasestr(name, "password");
   for (; *groups; groups++) {
     for (const struct option *x = (*groups)->options; x->name; x++) {
@@ -134,7 +134,8 @@ static bool unknown_option(struct arena *a, const struct option_group *const *gr
 // --- the command line ---
 
 // Reads the plain words after the value of an option such as "--dump PATH...", which a shell's wildcard produces.
-static bool read_further_values(struct reader *r, const struct option *x, char **argv, int *i, struct error *err) {
+[[nodiscard]] static bool read_further_values(struct reader *r, const struct option *x, char **argv, int *i,
+                                              struct error *err) {
   if (!x->argument || x->type != OPTION_LIST || !strstr(x->argument, "...")) return true;
   const char *place = arena_printf(r->line->arena, "--%s", x->name);
   while (argv[*i + 1] && (argv[*i + 1][0] != '-' || !argv[*i + 1][1]))
@@ -143,7 +144,7 @@ static bool read_further_values(struct reader *r, const struct option *x, char *
 }
 
 // Reads the option at argv[*i], and advances *i past its value.
-static bool read_option(struct reader *r, char **argv, int *i, struct error *err) {
+[[nodiscard]] static bool read_option(struct reader *r, char **argv, int *i, struct error *err) {
   struct arena *a = r->line->arena;
   const char *word = argv[*i] + (argv[*i][1] == '-' ? 2 : 1), *next = argv[*i + 1];
   const char *name = arena_strndup(a, word, strcspn(word, "=")), *value = strchr(word, '=');
@@ -165,7 +166,7 @@ static bool read_option(struct reader *r, char **argv, int *i, struct error *err
   return add_value(r, x, next, place, err) && read_further_values(r, x, argv, i, err);
 }
 
-static bool read_arguments(struct reader *r, int argc, char **argv, struct error *err) {
+[[nodiscard]] static bool read_arguments(struct reader *r, int argc, char **argv, struct error *err) {
   struct command_line *line = r->line;
   int i = 1;
   for (; i < argc && strcmp(argv[i], "--") != 0; i++) {
@@ -190,7 +191,7 @@ static const struct option *find_layered(const struct reader *r, const char *nam
   return NULL;
 }
 
-static bool read_environment(struct reader *r, struct error *err) {
+[[nodiscard]] static bool read_environment(struct reader *r, struct error *err) {
   for (const struct option_variable *v = option_variables; v->option; v++) {
     const struct option *x = find_layered(r, v->option);
     const char *given = getenv(v->variable);
@@ -207,8 +208,8 @@ static bool read_environment(struct reader *r, struct error *err) {
 
 // --- the file ---
 
-static bool read_scalar(struct reader *r, const struct yaml_text *y, const struct option *x, const char *prefix,
-                        const yaml_node_t *node, struct error *err) {
+[[nodiscard]] static bool read_scalar(struct reader *r, const struct yaml_text *y, const struct option *x,
+                                      const char *prefix, const yaml_node_t *node, struct error *err) {
   const char *text = yaml_text_scalar(node);
   const char *place = arena_printf(y->arena, "%s: %s", yaml_text_place(y, node), x->name);
   if (!text) return error_set(err, ERR_BadValue, "%s: expected a single value.", place);
@@ -217,8 +218,8 @@ static bool read_scalar(struct reader *r, const struct yaml_text *y, const struc
 }
 
 // Reads a scalar, a list of scalars, or a mapping for an option whose values have the form NAME=VALUE.
-static bool read_value(struct reader *r, const struct yaml_text *y, const struct option *x, const yaml_node_t *node,
-                       struct error *err) {
+[[nodiscard]] static bool read_value(struct reader *r, const struct yaml_text *y, const struct option *x,
+                                     const yaml_node_t *node, struct error *err) {
   if (x->type == OPTION_LIST && node->type == YAML_SEQUENCE_NODE) {
     for (const yaml_node_item_t *i = node->data.sequence.items.start; i < node->data.sequence.items.top; i++) {
       if (!read_scalar(r, y, x, "", yaml_text_node(y, *i), err)) return false;
@@ -235,7 +236,8 @@ static bool read_value(struct reader *r, const struct yaml_text *y, const struct
   return true;
 }
 
-static bool read_pair(struct reader *r, const struct yaml_text *y, const yaml_node_pair_t *pair, struct error *err) {
+[[nodiscard]] static bool read_pair(struct reader *r, const struct yaml_text *y, const yaml_node_pair_t *pair,
+                                    struct error *err) {
   const yaml_node_t *key = yaml_text_node(y, pair->key), *value = yaml_text_node(y, pair->value);
   const char *name = yaml_text_scalar(key), *place = yaml_text_place(y, key);
   if (!name) return error_set(err, ERR_BadValue, "%s: the name of an option must be a string.", place);
@@ -255,7 +257,7 @@ static bool read_pair(struct reader *r, const struct yaml_text *y, const yaml_no
   return !x || read_value(r, y, x, value, err);
 }
 
-static bool read_file(struct reader *r, const char *path, struct error *err) {
+[[nodiscard]] static bool read_file(struct reader *r, const char *path, struct error *err) {
   struct yaml_text y = {.arena = r->line->arena, .name = path, .is_file = true};
   size_t len;
   const char *text = file_contents(y.arena, path, &len);

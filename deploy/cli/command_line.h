@@ -30,8 +30,8 @@ struct command_line {
 
 // Reads the options in `groups`; argv[0] is the command's name. With --help, reads only the command line. Errors are
 // BadValue and name the place. Values point into argv.
-bool command_line_read(struct arena *a, const struct option_group *const *groups, int argc, char **argv,
-                       struct command_line *line, struct error *err);
+[[nodiscard]] bool command_line_read(struct arena *a, const struct option_group *const *groups, int argc, char **argv,
+                                     struct command_line *line, struct error *err);
 // Returns the setting of this name that follows `after`, or the first if `after` is NULL. Returns NULL at the end.
 const struct setting *command_line_next(const struct command_line *line, const char *name, const struct setting *after);
 // Sets an option, or one parameter of --setParameter, unless it has a value. Returns whether it did.

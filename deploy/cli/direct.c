@@ -19,7 +19,7 @@ struct call {
 };
 
 // Returns true if any reply arrives.
-static bool responds(struct operation *op, const struct call *c, int64_t timeout_ms, struct error *err) {
+[[nodiscard]] static bool responds(struct operation *op, const struct call *c, int64_t timeout_ms, struct error *err) {
   const bson_t *reply;
   bson_t *body = doc_of_int32(op->arena, "ping", 1);
   struct remote_command ping = {.db = "admin", .body = body, .timeout_ms = timeout_ms, .probe = true};
@@ -122,7 +122,7 @@ static void await_restart(struct operation *op, struct call *c) {
   (void)error_set(c->err, ERR_OperationFailed, "%s has not returned from its restart. See its log.", c->host);
 }
 
-static bool run_command(struct operation *op, void *ctx, struct error *err) {
+[[nodiscard]] static bool run_command(struct operation *op, void *ctx, struct error *err) {
   struct call *c = ctx;
   c->remotes = c->control ? control_remotes(op->loop) : remotes_new(op->loop, "shardlet");
   try_hosts(op, c);

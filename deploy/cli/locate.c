@@ -65,7 +65,7 @@ static void find_running(struct arena *a, const struct options *o, struct candid
   (void)closedir(processes);
 }
 
-static bool explain_no_launcher(struct arena *a, struct error *err) {
+[[nodiscard]] static bool explain_no_launcher(struct arena *a, struct error *err) {
   if (runs_in_pod())
     return error_set(err, ERR_NonExistentPath,
                      "This command needs the launcher of 'shardlet up', which this pod does not run. To stop the "
@@ -77,7 +77,8 @@ static bool explain_no_launcher(struct arena *a, struct error *err) {
                    user_compose_command(a));
 }
 
-static const char *find_folder(struct arena *a, const struct options *o, bool changes, struct error *err) {
+[[nodiscard]] static const char *find_folder(struct arena *a, const struct options *o, bool changes,
+                                             struct error *err) {
   const char *of_test = getenv(CLUSTER_VARIABLE);
   bool by_port = options_has(o, "port");
   if (options_has(o, "data")) return options_string(o, "data", NULL);
@@ -157,7 +158,7 @@ static bool is_uri(const char *cluster) {
   return strstr(cluster, "mongodb://") == cluster;
 }
 
-static bool explain_unknown_folder(struct error *err) {
+[[nodiscard]] static bool explain_unknown_folder(struct error *err) {
   return error_set(err, ERR_BadValue,
                    "This command needs the cluster's data directory, which the enclosing 'shardlet watch' does not "
                    "know. Add --data DIR.");
@@ -216,7 +217,7 @@ bool locate_bypasses_launcher(const struct command_line *line) {
   return selected.is_direct || options_has(line->options, "uri");
 }
 
-static bool ask_launcher(const struct command_line *line, struct uri *uri, struct error *err) {
+[[nodiscard]] static bool ask_launcher(const struct command_line *line, struct uri *uri, struct error *err) {
   struct arena *a = line->arena;
   const char *folder = running_cluster(err);
   const bson_t *reply;
@@ -231,7 +232,8 @@ static bool ask_launcher(const struct command_line *line, struct uri *uri, struc
   return !access_is_controlled(a, folder) || root_variables_read(a, &uri->user, &uri->password, err);
 }
 
-static bool locate(const struct command_line *line, bool with_config_servers, struct uri *uri, struct error *err) {
+[[nodiscard]] static bool locate(const struct command_line *line, bool with_config_servers, struct uri *uri,
+                                 struct error *err) {
   if (options_has(line->options, "uri") && selects_launcher(line->options))
     return error_set(err, ERR_BadValue, "--uri cannot be combined with --data or --port.");
   if (!locate_bypasses_launcher(line)) return ask_launcher(line, uri, err);

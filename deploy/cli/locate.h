@@ -27,19 +27,19 @@ void locate_select(const struct command_line *line, bool changes);
 void locate_pass_to_game_day(const struct command_line *line);
 // Gives `up` the watched cluster's directory if it runs in a game day and names none. Needs no locate_select(). Fails with
 // BadValue if the directory is unknown.
-bool locate_default_for_up(const struct command_line *line, struct error *err);
+[[nodiscard]] bool locate_default_for_up(const struct command_line *line, struct error *err);
 // Returns the selected data directory, or NULL with the reason. Its cluster may be stopped.
-const char *selected_folder(struct error *err);
+[[nodiscard]] const char *selected_folder(struct error *err);
 // Like selected_folder(), but fails if the cluster is stopped.
-const char *running_cluster(struct error *err);
+[[nodiscard]] const char *running_cluster(struct error *err);
 // Returns words such as "in shardlet-data" or "at 127.0.0.1:27017".
 const char *locate_describe(const struct command_line *line);
 // Returns true if the command has --uri, or if it runs without a launcher in a daemon's container or under Compose.
 bool locate_bypasses_launcher(const struct command_line *line);
 // The result is allocated from the command line's arena.
-bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err);
+[[nodiscard]] bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err);
 // Like locate_routers(), but under Compose the config servers follow the routers, because they run fault commands too.
-bool locate_controllers(const struct command_line *line, struct uri *uri, struct error *err);
+[[nodiscard]] bool locate_controllers(const struct command_line *line, struct uri *uri, struct error *err);
 // Returns true if no option selects a cluster.
 bool locate_is_implicit(const struct command_line *line);
 // Returns false unless the command addresses the compose file's cluster.

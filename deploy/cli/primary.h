@@ -6,6 +6,7 @@
 
 // Works like direct_command(). If a member rejects the command because it is not the primary, searches for the primary
 // for 15 seconds and sends the command again. A command that members accept must therefore be idempotent.
-const bson_t *primary_command(struct arena *a, const struct uri *uri, const bson_t *command, struct error *err);
+[[nodiscard]] const bson_t *primary_command(struct arena *a, const struct uri *uri, const bson_t *command,
+                                            struct error *err);
 
 #endif

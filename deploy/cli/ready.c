@@ -42,8 +42,8 @@ static const char *obstacle(const bson_t *hello) {
   return doc_bool(hello, "votePending", false) ? "its vote does not count yet, because it has not caught up" : NULL;
 }
 
-static bool check_daemon(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
-                         struct error *err) {
+[[nodiscard]] static bool check_daemon(struct operation *op, struct remotes *remotes, const struct uri *uri,
+                                       const char *host, struct error *err) {
   bson_t *body = ARENA_BCON(op->arena, "hello", BCON_INT32(1));
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *hello;
@@ -65,7 +65,7 @@ static void run(struct operation *op, void *probe) {
   loop_stop(op->loop);
 }
 
-static bool select_daemons(const struct command_line *line, struct uri *uri, struct error *err) {
+[[nodiscard]] static bool select_daemons(const struct command_line *line, struct uri *uri, struct error *err) {
   const struct options *o = line->options;
   if (options_has(o, "uri") && options_has(o, "port"))
     return error_set(err, ERR_BadValue, "--uri cannot be combined with --port.");

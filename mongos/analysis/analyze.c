@@ -23,7 +23,7 @@ struct analysis {
   struct key_sample sample;
 };
 
-static const bson_t *ask(const struct analysis *x, bson_t *body, struct error *err) {
+[[nodiscard]] static const bson_t *ask(const struct analysis *x, bson_t *body, struct error *err) {
   if (x->r->has_read_preference) BSON_APPEND_DOCUMENT(body, "$readPreference", &x->r->read_preference);
   return own_command(x->r->op, router_of(x->r), x->collection.db, body, err);
 }
@@ -85,7 +85,7 @@ static void append_monotonicity(const struct analysis *x, bson_t *out) {
                 correlation_is_monotonic(correlation) ? "monotonic" : "not monotonic", "}");
 }
 
-static bool append_characteristics(const struct analysis *x, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_characteristics(const struct analysis *x, bson_t *reply, struct error *err) {
   const char *coll = x->collection.coll;
   bson_t *body = BCON_NEW("aggregate", BCON_UTF8(coll), "pipeline", BCON_ARRAY(counting_pipeline(x)), "cursor", "{",
                           "}", "collation", "{", "locale", "simple", "}", "allowDiskUse", BCON_BOOL(true));
@@ -112,7 +112,7 @@ static bool append_characteristics(const struct analysis *x, bson_t *reply, stru
 
 // --- the command ---
 
-static bool check_options(const bson_t *body, struct error *err) {
+[[nodiscard]] static bool check_options(const bson_t *body, struct error *err) {
   double rate = doc_double(body, "sampleRate", 1);
   if (!(rate > 0 && rate <= 1))
     return error_set(err, ERR_BadValue, "'sampleRate' must be greater than 0, and at most 1");
@@ -123,7 +123,7 @@ static bool check_options(const bson_t *body, struct error *err) {
          error_set(err, ERR_InvalidOptions, "Cannot skip analyzing all metrics");
 }
 
-static bool count_documents(struct analysis *x, struct error *err) {
+[[nodiscard]] static bool count_documents(struct analysis *x, struct error *err) {
   x->stats = ask(x, BCON_NEW("collStats", BCON_UTF8(x->collection.coll)), err);
   if (!x->stats) return false;
   x->documents = doc_i64(x->stats, "count", 0);
@@ -134,7 +134,7 @@ static bool count_documents(struct analysis *x, struct error *err) {
   return x->documents > 0 || error_set(err, ERR_IllegalOperation, "Cannot analyze a shard key for an empty collection");
 }
 
-static bool check_index(const struct analysis *x, struct error *err) {
+[[nodiscard]] static bool check_index(const struct analysis *x, struct error *err) {
   const bson_t *reply = ask(x, BCON_NEW("listIndexes", BCON_UTF8(x->collection.coll)), err);
   bson_t spec;
   if (!reply) return false;
@@ -146,7 +146,7 @@ static bool check_index(const struct analysis *x, struct error *err) {
                    "Cannot analyze a shard key that has no supporting index. Create an index on the key");
 }
 
-static bool run_analyze(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_analyze(struct request *r, bson_t *reply, struct error *err) {
   struct analysis x = {.r = r, .arena = r->op->arena};
   const char *ns, *db, *coll;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !check_options(r->body, err) ||

@@ -82,7 +82,7 @@ static bool count_statement(void *ctx, const struct statement *s) {
 }
 
 // A sampled read has the fields of a find, whatever its command was.
-static bool take_sample(void *ctx, const bson_t *sample, struct error *err) {
+[[nodiscard]] static bool take_sample(void *ctx, const bson_t *sample, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct sample x = {.distribution = ctx, .arena = a, .command = part_at(a, sample, "cmd")};
   const struct subject *c = x.distribution->collection;

@@ -7,7 +7,7 @@
 #include "mongos/analysis/subject.h"
 
 // Appends readDistribution and writeDistribution. `ranges` is the result of key_sample_ranges().
-bool distribution_append(struct request *r, const struct subject *c, const struct chunk_map *ranges, bson_t *reply,
-                         struct error *err);
+[[nodiscard]] bool distribution_append(struct request *r, const struct subject *c, const struct chunk_map *ranges,
+                                       bson_t *reply, struct error *err);
 
 #endif

@@ -25,7 +25,8 @@ struct sampling {
   struct key_sample *out;
 };
 
-static bool add_keys(struct operation *op, struct sampling *j, size_t shard, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool add_keys(struct operation *op, struct sampling *j, size_t shard, const bson_t *reply,
+                                   struct error *err) {
   struct arena *a = op->arena;
   struct key_sample *s = j->out;
   for (bson_iter_t it = doc_iter(part_at(a, reply, "cursor.firstBatch")); bson_iter_next(&it);) {
@@ -40,8 +41,8 @@ static bool add_keys(struct operation *op, struct sampling *j, size_t shard, con
   return true;
 }
 
-static bool ask_shards(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                       struct error *err) {
+[[nodiscard]] static bool ask_shards(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                     struct error *err) {
   struct sampling *j = ctx;
   struct target *targets;
   if (p->kind == PLACE_NOWHERE) return error_set(err, ERR_NamespaceNotFound, "%s was dropped", p->ns);

@@ -152,8 +152,8 @@ bool sampler_flush(struct operation *op, struct sampler *s, struct error *err) {
 }
 
 // Deletes the matching documents of a config collection. Destroys `filter`, which must come from BCON_NEW().
-static bool delete_all(struct operation *op, struct sampler *s, const char *collection, bson_t *filter,
-                       struct error *err) {
+[[nodiscard]] static bool delete_all(struct operation *op, struct sampler *s, const char *collection, bson_t *filter,
+                                     struct error *err) {
   bson_t *body =
       BCON_NEW("delete", collection, "deletes", "[", "{", "q", BCON_DOCUMENT(filter), "limit", BCON_INT32(0), "}", "]");
   bson_destroy(filter);
@@ -182,7 +182,8 @@ static void take_settings(struct sampler *s, const bson_t *const *analyzers, siz
   s->active = active;
 }
 
-static bool load(struct operation *op, struct sampler *s, const bson_t ***analyzers, size_t *n, struct error *err) {
+[[nodiscard]] static bool load(struct operation *op, struct sampler *s, const bson_t ***analyzers, size_t *n,
+                               struct error *err) {
   if (!mutex_lock(op, &s->loading, err)) return false;
   bool ok = catalog_find(op, s->rt->config, ANALYZERS, arena_bson(op->arena), NULL, 0, analyzers, n, err);
   if (ok) take_settings(s, *analyzers, *n);
@@ -190,7 +191,8 @@ static bool load(struct operation *op, struct sampler *s, const bson_t ***analyz
   return ok;
 }
 
-static bool forget_if_dropped(struct operation *op, struct sampler *s, const bson_t *analyzer, struct error *err) {
+[[nodiscard]] static bool forget_if_dropped(struct operation *op, struct sampler *s, const bson_t *analyzer,
+                                            struct error *err) {
   const char *ns = doc_str(analyzer, "_id", "");
   struct subject now;
   uint8_t uuid[16];
@@ -222,7 +224,7 @@ void sampler_tick(struct operation *op, struct sampler *s) {
 
 // --- commands ---
 
-static bool check_configuration(const bson_t *body, struct error *err) {
+[[nodiscard]] static bool check_configuration(const bson_t *body, struct error *err) {
   const char *mode = doc_str(body, "mode", "");
   double rate = doc_double(body, "samplesPerSecond", 0);
   if (!strcmp(mode, "off"))

@@ -18,12 +18,12 @@ void sampler_take(struct sampler *s, const struct request *r); // Samples a comm
 // or belong to dropped collections. May yield.
 void sampler_tick(struct operation *op, struct sampler *s);
 // Stores the pending samples. May yield.
-bool sampler_flush(struct operation *op, struct sampler *s, struct error *err);
+[[nodiscard]] bool sampler_flush(struct operation *op, struct sampler *s, struct error *err);
 
-bool run_configure_analyzer(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_configure_analyzer(struct request *r, bson_t *reply, struct error *err);
 // Returns the documents of $listSampledQueries in the request's arena. May yield.
-bool sampled_queries(struct request *r, const bson_value_t *argument, const bson_t ***docs, size_t *n,
-                     struct error *err);
+[[nodiscard]] bool sampled_queries(struct request *r, const bson_value_t *argument, const bson_t ***docs, size_t *n,
+                                   struct error *err);
 void sampler_append_status(const struct sampler *s, bson_t *reply); // Appends queryAnalyzers of serverStatus.
 
 #endif

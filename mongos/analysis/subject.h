@@ -13,10 +13,12 @@ struct subject {
 
 // Looks up the collection `ns`, which must be a valid namespace. *out lives in the operation's arena. Fails with
 // NamespaceNotFound or CommandNotSupportedOnView, or with IllegalOperation for a collection in admin, config or local.
-bool subject_find(struct operation *op, struct router *rt, const char *ns, struct subject *out, struct error *err);
+[[nodiscard]] bool subject_find(struct operation *op, struct router *rt, const char *ns, struct subject *out,
+                                struct error *err);
 
 // Runs a command on this router as if a client had sent it. Destroys `body`, which must come from BCON_NEW(). Returns
 // the reply in the operation's arena, or NULL on failure.
-const bson_t *own_command(struct operation *op, struct router *rt, const char *db, bson_t *body, struct error *err);
+[[nodiscard]] const bson_t *own_command(struct operation *op, struct router *rt, const char *db, bson_t *body,
+                                        struct error *err);
 
 #endif

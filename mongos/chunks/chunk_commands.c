@@ -10,7 +10,7 @@
 
 enum { ERR_JUMBO_NO_KEY = 51260, ERR_JUMBO_NO_CHUNK = 51261 };
 
-static bool run_clear_jumbo_flag(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_clear_jumbo_flag(struct request *r, bson_t *reply, struct error *err) {
   struct chunk_choice choice;
   struct chosen_chunk c;
   struct placement p;
@@ -37,7 +37,7 @@ static bool run_clear_jumbo_flag(struct request *r, bson_t *reply, struct error 
   return ok;
 }
 
-static bool run_merge_all(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_merge_all(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", NULL};
   const char *ns, *db, *coll, *shard;
   if (!shard_name_resolve(r, "shard", err)) return false;

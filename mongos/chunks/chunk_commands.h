@@ -4,10 +4,10 @@
 
 #include "mongos/router.h"
 
-bool run_split(struct request *r, bson_t *reply, struct error *err);
-bool run_split_vector(struct request *r, bson_t *reply, struct error *err);
-bool run_merge_chunks(struct request *r, bson_t *reply, struct error *err);
-bool run_move_chunk(struct request *r, bson_t *reply, struct error *err);
-bool run_move_range(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_split(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_split_vector(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_merge_chunks(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_move_chunk(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_move_range(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -16,7 +16,7 @@ struct chunk_choice {
 void chunk_choice_read(const bson_t *body, struct chunk_choice *out);
 // Checks that exactly one of `find` and `bounds` is given, and that `bounds` has two elements. The parameter `find` is
 // the command's name for that field. Fails with InvalidOptions.
-bool chunk_choice_check(const struct chunk_choice *c, const char *find, struct error *err);
+[[nodiscard]] bool chunk_choice_check(const struct chunk_choice *c, const char *find, struct error *err);
 
 struct chosen_chunk {
   struct chunk chunk;
@@ -34,13 +34,14 @@ const char *lookup_text(struct arena *a, const struct placement *p, enum chunk_l
 
 // Invalidates the namespace's cached routing table, and loads its current placement. Fails with NamespaceNotSharded if
 // it is not sharded.
-bool sharded_placement(struct operation *op, struct router *rt, const char *ns, struct placement *out,
-                       struct error *err);
+[[nodiscard]] bool sharded_placement(struct operation *op, struct router *rt, const char *ns, struct placement *out,
+                                     struct error *err);
 
 // Runs fn with a freshly loaded placement, and retries a few times if a shard reports a stale version. If that error
 // persists, the request itself is wrong, and the client gets OperationFailed.
 typedef bool (*chunk_operation_fn)(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                                    struct error *err);
-bool chunk_operation(struct request *r, const char *ns, chunk_operation_fn fn, void *ctx, struct error *err);
+[[nodiscard]] bool chunk_operation(struct request *r, const char *ns, chunk_operation_fn fn, void *ctx,
+                                   struct error *err);
 
 #endif

@@ -13,7 +13,7 @@ enum { ERR_NO_KEY = 656450, ERR_BAD_BOUNDS = 656451, ERR_NO_CHUNK = 656452 };
 // The values of forceJumbo in requests between the daemons.
 enum { FORCE_NO = 0, FORCE_USER = 1 };
 
-static bool sharded(struct request *r, const char *ns, struct placement *p, struct error *err) {
+[[nodiscard]] static bool sharded(struct request *r, const char *ns, struct placement *p, struct error *err) {
   if (sharded_placement(r->op, router_of(r), ns, p, err)) return true;
   if (err->code != ERR_NamespaceNotSharded) return false;
   return error_set(err, ERR_NamespaceNotSharded, "Can't execute %s on unsharded collection %s", r->name, ns);
@@ -32,7 +32,7 @@ static bool get_throttle(const bson_t *body, bson_value_t *out) {
 }
 
 // The recipient ignores a write concern that it cannot satisfy, so the router rejects it.
-static bool check_throttle(struct request *r, const char *to, struct error *err) {
+[[nodiscard]] static bool check_throttle(struct request *r, const char *to, struct error *err) {
   bson_t concern;
   const char *name, **hosts;
   size_t n;
@@ -44,8 +44,8 @@ static bool check_throttle(struct request *r, const char *to, struct error *err)
 }
 
 // Sends _configsvrMoveRange. If `min` or `max` is NULL, the donor chooses that bound by the chunk size.
-static bool move(struct request *r, const char *ns, const char *to, const bson_t *min, const bson_t *max, bson_t *reply,
-                 struct error *err) {
+[[nodiscard]] static bool move(struct request *r, const char *ns, const char *to, const bson_t *min, const bson_t *max,
+                               bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   bson_t *body = arena_bson(r->op->arena), concern;
   bson_value_t throttle;
@@ -70,7 +70,7 @@ static bool move(struct request *r, const char *ns, const char *to, const bson_t
   return ok;
 }
 
-static bool shard_exists(struct request *r, const char *shard, struct error *err) {
+[[nodiscard]] static bool shard_exists(struct request *r, const char *shard, struct error *err) {
   if (shard_registry_get(r->op, router_of(r)->shards, shard, err) != NULL) return true;
   if (err->code != ERR_ShardNotFound) return false;
   struct error cause = *err;

@@ -32,7 +32,7 @@ static const char *wrong_arguments(const struct split_job *j) {
   return NULL;
 }
 
-static bool check_value(const bson_iter_t *it, bool hashed, struct error *err) {
+[[nodiscard]] static bool check_value(const bson_iter_t *it, bool hashed, struct error *err) {
   bson_iter_t inner;
   bool is_operator = BSON_ITER_HOLDS_DOCUMENT(it) && bson_iter_recurse(it, &inner) && bson_iter_next(&inner) &&
                      *bson_iter_key(&inner) == '$' && strcmp(bson_iter_key(&inner), "$ref") != 0;
@@ -45,7 +45,8 @@ static bool check_value(const bson_iter_t *it, bool hashed, struct error *err) {
 
 // Checks the values of `middle` or `find`. An invalid value is an error with a code, whereas choose() reports wrong
 // fields without one.
-static bool read_point(struct split_job *j, struct arena *a, const struct shard_key *k, struct error *err) {
+[[nodiscard]] static bool read_point(struct split_job *j, struct arena *a, const struct shard_key *k,
+                                     struct error *err) {
   bson_t *ordered = arena_bson(a);
   bson_iter_t it;
   if (!j->has_middle) return !j->choice.has_find || match_parse(a, &j->choice.find, &(struct match_options){0}, err);
@@ -78,8 +79,8 @@ static const char *choose(const struct split_job *j, struct arena *a, const stru
                       doc_text(a, out->max));
 }
 
-static bool call_owner(const struct split_job *j, struct operation *op, const struct placement *p, const char *shard,
-                       bson_t *body, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_owner(const struct split_job *j, struct operation *op, const struct placement *p,
+                                     const char *shard, bson_t *body, const bson_t **reply, struct error *err) {
   struct shard_call call = {.target = target_shard(p, shard), .body = body, .db = "admin"};
   shard_call_run(j->r, op, &call, CALL_DDL);
   if (!call.ok) *err = call.err;
@@ -88,8 +89,8 @@ static bool call_owner(const struct split_job *j, struct operation *op, const st
 }
 
 // Gets the chunk's median key from its shard. A split with `find` or `bounds` happens at that key.
-static bool median(const struct split_job *j, struct operation *op, const struct placement *p,
-                   const struct chosen_chunk *c, bson_t *key, struct error *err) {
+[[nodiscard]] static bool median(const struct split_job *j, struct operation *op, const struct placement *p,
+                                 const struct chosen_chunk *c, bson_t *key, struct error *err) {
   bson_t *body = arena_bson(op->arena), keys;
   const bson_t *reply;
   bson_append_utf8(body, "splitVector", -1, j->ns, -1);
@@ -102,8 +103,8 @@ static bool median(const struct split_job *j, struct operation *op, const struct
   return error_set(err, ERR_CannotSplit, "Unable to find median in chunk because chunk is indivisible.");
 }
 
-static bool split_chunk(const struct split_job *j, struct operation *op, const struct placement *p,
-                        const struct chosen_chunk *c, const bson_t *key, struct error *err) {
+[[nodiscard]] static bool split_chunk(const struct split_job *j, struct operation *op, const struct placement *p,
+                                      const struct chosen_chunk *c, const bson_t *key, struct error *err) {
   const struct collection_type *coll = &p->routing->collection;
   bson_t *body = arena_bson(op->arena), keys;
   const bson_t *reply;
@@ -120,8 +121,8 @@ static bool split_chunk(const struct split_job *j, struct operation *op, const s
   return call_owner(j, op, p, c->chunk.shard, body, &reply, err);
 }
 
-static bool split_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                          struct error *err) {
+[[nodiscard]] static bool split_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                        struct error *err) {
   struct split_job *j = ctx;
   struct chosen_chunk c;
   const char *complaint = wrong_arguments(j);
@@ -164,8 +165,8 @@ static const char *wrong_bounds(const struct merge_job *j, struct arena *a, cons
   return lookup_text(a, p, LOOKUP_BAD_BOUNDS, c);
 }
 
-static bool merge_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                          struct error *err) {
+[[nodiscard]] static bool merge_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                        struct error *err) {
   struct merge_job *j = ctx;
   const char *complaint = wrong_bounds(j, op->arena, p);
   if (complaint != NULL) return reply_errmsg_only(j->reply, complaint);

@@ -6,6 +6,6 @@
 #include "mongos/router.h"
 
 // Rewrites such a request with the series' own names, and leaves all other requests alone. May yield.
-bool series_names_admit(struct request *r, struct error *err);
+[[nodiscard]] bool series_names_admit(struct request *r, struct error *err);
 
 #endif

@@ -31,7 +31,8 @@ static const bson_t *bound_of(struct request *r, const struct shard_key *k, cons
   return shard_key_extend(k, r->op->arena, &bound, false);
 }
 
-static bool find_owner(struct request *r, const struct placement *p, const char **shard, struct error *err) {
+[[nodiscard]] static bool find_owner(struct request *r, const struct placement *p, const char **shard,
+                                     struct error *err) {
   struct arena *a = r->op->arena;
   const struct shard_key *k = placement_key(p);
   struct shard_point min = bound_point(a, bound_of(r, k, "min", shard_key_global_min(k, a)));

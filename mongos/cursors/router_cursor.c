@@ -209,7 +209,7 @@ static void skip_stream(struct router_cursor *c, struct shard_stream *s, const s
 
 // Fetches a batch, in parallel, for every stream that has no documents left and whose cursor is still open. A batch may
 // be empty.
-static bool fetch_missing(struct router_cursor *c, struct error *err) {
+[[nodiscard]] static bool fetch_missing(struct router_cursor *c, struct error *err) {
   struct arena *a = c->op->arena;
   struct fetch_job j = {.c = c, .streams = arena_alloc(a, c->n_streams * sizeof *j.streams)};
   size_t n = 0;
@@ -247,7 +247,7 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
 
 // Runs as a step of op_in_batches(), which gives it a temporary arena. One command may read far more from the shards
 // than fits in memory, so their replies must not stay in its own arena.
-static bool fetch_once(struct operation *op, void *cursor, bool *more, struct error *err) {
+[[nodiscard]] static bool fetch_once(struct operation *op, void *cursor, bool *more, struct error *err) {
   *more = false;
   return fetch_missing(cursor, err);
 }
@@ -275,7 +275,7 @@ static bool any_wants_fetch(const struct router_cursor *c) {
 
 // Chooses the stream with the next document, or NO_STREAM if all have ended. A sorted merge first needs the next
 // document of every stream, because any of them may be the smallest.
-static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
+[[nodiscard]] static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
   for (;;) {
     if (c->merge != NULL && !any_wants_fetch(c)) {
       *out = merge_count(c->merge) > 0 ? (ptrdiff_t)merge_first(c->merge) : NO_STREAM;
@@ -296,7 +296,7 @@ static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
 }
 
 // Implements doc_source. Returns the merged documents, before skip and limit are applied.
-static bool next_merged(void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_merged(void *ctx, const bson_t **doc, struct error *err) {
   struct router_cursor *c = ctx;
   arena_reset(c->scratch);
   start_merge(c);
@@ -337,7 +337,7 @@ void cursor_set_pipeline(struct router_cursor *c, const struct request *r, struc
   pipeline_start(p, (struct doc_source){.next = next_merged, .ctx = c});
 }
 
-static bool next_in_window(struct router_cursor *c, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_in_window(struct router_cursor *c, const bson_t **doc, struct error *err) {
   *doc = NULL;
   while (c->skip > 0) {
     if (!next_merged(c, doc, err)) return false;
@@ -358,7 +358,7 @@ static bool is_sort_key(const char *name, const void *unused) {
 }
 
 // Gets the next document for the client, which is valid until the next call. Sets *doc to NULL at the end.
-static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct error *err) {
   if (c->pipeline != NULL) {
     work_yields(c->op, pipeline_budget(c->pipeline), NULL, NULL); // it may yield, because the cursor owns its data
     return pipeline_next(c->pipeline, doc, err);
@@ -415,7 +415,7 @@ static bool take_pending(struct router_cursor *c, struct batch *b) {
   return true;
 }
 
-static bool fill_from_tail(struct router_cursor *c, struct batch *b, int64_t most, struct error *err) {
+[[nodiscard]] static bool fill_from_tail(struct router_cursor *c, struct batch *b, int64_t most, struct error *err) {
   while (b->n < most && !c->ended && !c->has_pending) {
     const bson_t *doc;
     if (!c->tail.next(c->op, c->tail.ctx, b->n ? 0 : c->until_ms, &doc, err)) return false;
@@ -431,7 +431,8 @@ static bool fill_from_tail(struct router_cursor *c, struct batch *b, int64_t mos
   return true;
 }
 
-static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t batch_size, struct error *err) {
+[[nodiscard]] static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t batch_size,
+                               struct error *err) {
   enum { DOCUMENTS_PER_CHECK = 32 };
   int64_t most = batch_size >= 0 ? batch_size : first ? FIRST_BATCH_DOCUMENTS : INT64_MAX;
   if (most > 0) take_pending(c, b);
@@ -458,8 +459,8 @@ static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t b
 }
 
 // Fills a batch of a cursor with allowPartialResults. Documents that have arrived are returned even after the time limit.
-static bool fill_partially(struct router_cursor *c, struct batch *b, bool first, int64_t batch_size,
-                           struct error *err) {
+[[nodiscard]] static bool fill_partially(struct router_cursor *c, struct batch *b, bool first, int64_t batch_size,
+                                         struct error *err) {
   c->time_is_up = false;
   c->fetch_deadline_ms = c->op->deadline_ms;
   c->op->deadline_ms = OPERATION_NO_DEADLINE;

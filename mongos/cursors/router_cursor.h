@@ -23,7 +23,7 @@ enum { BATCH_MAX_BYTES = 16 * 1024 * 1024 - 16 * 1024, FIRST_BATCH_DOCUMENTS = 1
 struct router_cursor *router_cursor_new(struct router *rt, const struct request *r, const char *ns);
 struct arena *cursor_arena(struct router_cursor *c); // Returns the arena for the cursor's sort and pipeline.
 // Takes over the cursor and the first batch of a successful call. Fails if the reply has no cursor.
-bool cursor_add_shard(struct router_cursor *c, const struct shard_call *call, struct error *err);
+[[nodiscard]] bool cursor_add_shard(struct router_cursor *c, const struct shard_call *call, struct error *err);
 // Adds copies of documents that the router has produced itself, as a source in place of shards.
 void cursor_add_documents(struct router_cursor *c, const bson_t *const *docs, size_t n);
 // Sets the merge order. If `by_meta` is set, each document has its key in $sortKey, which is removed for the client.
@@ -43,20 +43,20 @@ void cursor_set_tap(struct router_cursor *c,
 // Appends cursor: {firstBatch or nextBatch, id, ns}. `batch_size` is the maximum number of documents, or negative for
 // the default. If `single` is set, the cursor ends with this batch. If more results remain, the cursor is registered
 // and gets an id. Otherwise, and on failure, it is freed.
-bool router_cursor_reply(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
-                         bson_t *reply, struct error *err);
+[[nodiscard]] bool router_cursor_reply(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size,
+                                       bool single, bson_t *reply, struct error *err);
 // Appends a shard's whole reply. If the shard's cursor is still open, it registers a direct cursor and substitutes its
 // id.
-bool cursor_reply_direct(struct request *r, const struct shard_call *call, const char *ns, bool no_timeout,
-                         bson_t *reply, struct error *err);
+[[nodiscard]] bool cursor_reply_direct(struct request *r, const struct shard_call *call, const char *ns,
+                                       bool no_timeout, bson_t *reply, struct error *err);
 // Frees an unregistered cursor, and kills its shards' cursors in the background.
 void cursor_discard(struct router_cursor *c);
 // Kills the cursor of a reply that is about to be sent, if the client has disconnected.
 void router_cursor_end_if_abandoned(struct router *rt, const struct connection *conn, const bson_t *reply);
 
 // Runs getMore on a registered cursor.
-bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
-                            struct error *err);
+[[nodiscard]] bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size,
+                                          bson_t *reply, struct error *err);
 
 // Implements auth_hooks.cursor_claim (common/auth/auth.h).
 const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory);

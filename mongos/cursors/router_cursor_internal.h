@@ -80,7 +80,7 @@ void cursor_kill_streams(struct router_cursor *c); // Kills the shards' cursors 
 void cursor_register(struct router_cursor *c);     // Gives the cursor an id.
 void cursor_unregister(struct router_cursor *c);
 // Appends the next batch to `reply`. Sets *more if the cursor stays open.
-bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
-                         bson_t *reply, bool *more, struct error *err);
+[[nodiscard]] bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size,
+                                       bool single, bson_t *reply, bool *more, struct error *err);
 
 #endif

@@ -103,7 +103,8 @@ static void reply_without_shard(const struct router_cursor *c, bson_t *reply) {
               "partialResultsReturned", BCON_BOOL(true), "}");
 }
 
-static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *reply, bool *more, struct error *err) {
+[[nodiscard]] static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *reply, bool *more,
+                                          struct error *err) {
   static const char *const renewed[] = {"getMore", "collection", "lsid", "$readPreference", "readConcern", NULL};
   struct shard_stream *s = c->streams[0];
   bson_t *body = arena_bson(r->op->arena);

@@ -29,7 +29,7 @@ void stream_advance(struct shard_stream *s) {
   if (s->has) doc_view(&s->doc, e->data + e->value, e->next - e->value);
 }
 
-static bool no_cursor(const char *what, struct error *err) {
+[[nodiscard]] static bool no_cursor(const char *what, struct error *err) {
   return error_set(err, ERR_CommandResultSchemaViolation, "a shard's reply has no %s", what);
 }
 

@@ -28,7 +28,7 @@ struct shard_stream {
 
 // Copies the batch from the reply of a command such as find, aggregate or getMore. Strings are allocated in `a`. Fails
 // with BadValue if the reply has no cursor.
-bool stream_load(struct shard_stream *s, struct arena *a, const bson_t *reply, struct error *err);
+[[nodiscard]] bool stream_load(struct shard_stream *s, struct arena *a, const bson_t *reply, struct error *err);
 // Fills the stream with documents that the router has produced itself.
 void stream_load_documents(struct shard_stream *s, const bson_t *const *docs, size_t n);
 void stream_advance(struct shard_stream *s); // Moves to the batch's next document.
@@ -36,8 +36,9 @@ void stream_advance(struct shard_stream *s); // Moves to the batch's next docume
 void stream_append_session(const struct stream_session *session, const char *shard, bson_t *body);
 // Fetches the next batch with getMore. The current batch must be exhausted. If `batch_size` is negative, the shard
 // chooses the size.
-bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *s, const struct stream_session *session,
-                  int64_t batch_size, struct arena *a, struct error *err);
+[[nodiscard]] bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *s,
+                                const struct stream_session *session, int64_t batch_size, struct arena *a,
+                                struct error *err);
 void stream_free(struct shard_stream *s); // Frees the buffers, but leaves the shard's cursor open.
 
 // Sends killCursors in a fiber of its own. If it gets no reply, the cursor is found and killed later (leases.h).

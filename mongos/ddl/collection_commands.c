@@ -15,7 +15,7 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
 
-static bool run_shard_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_shard_collection(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"shardCollection", "shardcollection", "key", "writeConcern", "lsid",
                                     "txnNumber",       "maxTimeMS",       NULL};
   const char *ns, *db, *coll;
@@ -34,7 +34,7 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
   return ok;
 }
 
-static bool run_create(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"create", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
   // In a transaction, create is an ordinary statement, and it carries the same versions as an insert.
@@ -52,7 +52,7 @@ static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"drop", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
   if (!strcmp(r->db, "admin")) {
@@ -79,7 +79,8 @@ static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool append_rename_options(const struct request *r, bool same_database, bson_t *body, struct error *err) {
+[[nodiscard]] static bool append_rename_options(const struct request *r, bool same_database, bson_t *body,
+                                                struct error *err) {
   uint8_t source[16], target[16];
   bool has_source = doc_uuid(r->body, COLLECTION_UUID, source), has_target = doc_uuid(r->body, "dropTarget", target);
   if ((has_source || has_target) && !same_database)
@@ -92,7 +93,7 @@ static bool append_rename_options(const struct request *r, bool same_database, b
   return true;
 }
 
-static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   // Unlike other writes, a rename does not take effect on MongoDB if its time limit expires during a pause of the shard.
   if (r->max_time_ms) operation_concern(r->op)->outlives_client = false;
   const char *ns, *db, *coll, *to, *to_db, *to_coll;
@@ -119,7 +120,7 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool coll_mod(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool coll_mod(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
   bson_t index;
   struct broadcast b = {
@@ -134,16 +135,16 @@ static bool coll_mod(struct request *r, bson_t *reply, struct error *err) {
   return broadcast_run(&b, r->ns, reply, err);
 }
 
-static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
   return hooks_of(r)->run_index_change(r, coll_mod, reply, err);
 }
 
-static bool check_unsharded(struct broadcast *b, const struct placement *p, struct error *err) {
+[[nodiscard]] static bool check_unsharded(struct broadcast *b, const struct placement *p, struct error *err) {
   return !placement_sharded(p) ||
          error_set(err, ERR_NamespaceCannotBeSharded, "Can't convert a sharded collection to a capped collection");
 }
 
-static bool run_convert_to_capped(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_convert_to_capped(struct request *r, bson_t *reply, struct error *err) {
   struct broadcast b = {
       .r = r, .body = forward_body(r, NULL), .plain = true, .also_primary = true, .check = check_unsharded};
   return request_needs_collection(r, err) && broadcast_run(&b, r->ns, reply, err);
@@ -155,8 +156,8 @@ struct list_job {
 };
 
 // Asks the database's primary shard, which has every collection, even if it owns none of its documents.
-static bool list_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                         struct error *err) {
+[[nodiscard]] static bool list_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                       struct error *err) {
   struct list_job *j = ctx;
   const char *ns = arena_printf(op->arena, "%s.$cmd.listCollections", p->db);
   if (p->kind == PLACE_NOWHERE) {
@@ -169,12 +170,12 @@ static bool list_attempt(struct operation *op, struct router *rt, const struct p
   return shard_calls_ok(rt, p, &call, 1, err) && cursor_reply_direct(j->r, &call, ns, false, j->reply, err);
 }
 
-static bool run_list_collections(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_list_collections(struct request *r, bson_t *reply, struct error *err) {
   struct list_job j = {.r = r, .reply = reply};
   return routed_run_database(r->op, router_of(r), r->db, "listCollections", false, list_attempt, &j, err);
 }
 
-static bool run_move_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_move_collection(struct request *r, bson_t *reply, struct error *err) {
   const char *ns, *db, *coll, *to;
   if (!shard_name_resolve(r, "toShard", err)) return false;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "toShard", &to, err)) return false;

@@ -14,7 +14,7 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
 
-static bool run_enable_sharding(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_enable_sharding(struct request *r, bson_t *reply, struct error *err) {
   const char *db;
   if (!shard_name_resolve(r, "primaryShard", err)) return false;
   if (!request_required_str(r, r->name, &db, err)) return false;
@@ -29,7 +29,7 @@ static bool run_enable_sharding(struct request *r, bson_t *reply, struct error *
   return ok;
 }
 
-static bool run_drop_database(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_drop_database(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   if (database_is_on_config(r->db)) {
     return error_set(err, ERR_InvalidOptions, "Cannot drop '%s' database via mongos", r->db);
@@ -43,7 +43,7 @@ static bool run_drop_database(struct request *r, bson_t *reply, struct error *er
   return ok;
 }
 
-static bool run_move_primary(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_move_primary(struct request *r, bson_t *reply, struct error *err) {
   const char *db, *to;
   if (!shard_name_resolve(r, "to", err)) return false;
   if (!request_required_str(r, r->name, &db, err) || !request_required_str(r, "to", &to, err)) return false;
@@ -138,13 +138,13 @@ static void reply_databases(const struct database_list *list, const struct match
 }
 
 // Fails if the config servers have lost their data, because they then reject reads of config.databases (cluster_id.h).
-static bool check_empty_catalog(struct request *r, struct error *err) {
+[[nodiscard]] static bool check_empty_catalog(struct request *r, struct error *err) {
   const bson_t **rows;
   size_t n;
   return catalog_find(r->op, router_of(r)->config, "databases", arena_bson(r->op->arena), NULL, 1, &rows, &n, err);
 }
 
-static bool run_list_databases(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_list_databases(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;
   struct shard_type *shards;

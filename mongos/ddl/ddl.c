@@ -85,8 +85,8 @@ static bool awaits_other_set(struct operation *op, struct router *rt, const stru
          replica_set_answers(op, rt->config);
 }
 
-static bool primary_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                            struct error *err) {
+[[nodiscard]] static bool primary_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                          struct error *err) {
   struct primary_job *j = ctx;
   j->reply = NULL;
   if (p->kind == PLACE_NOWHERE) return true;
@@ -232,8 +232,9 @@ static void await_shard(struct operation *op, size_t i, void *ctx) {
 
 // Has the database's primary shard coordinate the change (shardd/ddl/ddl_definition.c). Returns the number of shards
 // that have replied, or 0 on failure.
-static size_t call_through_primary(struct operation *op, const struct broadcast_job *j, const struct placement *p,
-                                   struct shard_call **calls, struct error *err) {
+[[nodiscard]] static size_t call_through_primary(struct operation *op, const struct broadcast_job *j,
+                                                 const struct placement *p, struct shard_call **calls,
+                                                 struct error *err) {
   static const char *const not_recorded[] = {"writeConcern", "readConcern", "$readPreference",    "lsid",
                                              "txnNumber",    "maxTimeMS",   "clientOperationKey", NULL};
   struct request *r = j->b->r;
@@ -290,8 +291,8 @@ static size_t confirm_indexes(struct operation *op, const struct broadcast_job *
 }
 
 // Runs the command on the shards. Returns the number of calls, or 0 on failure.
-static size_t call_shards(struct operation *op, const struct broadcast_job *j, const struct placement *p,
-                          struct shard_call **calls, struct error *err) {
+[[nodiscard]] static size_t call_shards(struct operation *op, const struct broadcast_job *j, const struct placement *p,
+                                        struct shard_call **calls, struct error *err) {
   const struct broadcast *b = j->b;
   if (b->led && p->kind == PLACE_CHUNKS && b->r->transaction == NULL) {
     size_t confirmed = b->probably_done ? confirm_indexes(op, j, p, calls) : 0;
@@ -322,8 +323,8 @@ static void append_plain(const struct shard_call *calls, size_t n, bool sharded,
   bson_destroy(&fields);
 }
 
-static bool broadcast_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                              struct error *err) {
+[[nodiscard]] static bool broadcast_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                            void *ctx, struct error *err) {
   struct broadcast_job *j = ctx;
   struct broadcast *b = j->b;
   if (p->kind == PLACE_NOWHERE)

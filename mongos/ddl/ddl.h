@@ -8,8 +8,8 @@
 // Sends `body` to the primary shard of `db`, with the database version. `command_db` is the body's $db, or NULL for
 // `db`. If `create` is set, it creates a missing database first. Otherwise *reply is NULL if the database does not
 // exist.
-bool primary_call(struct request *r, const char *db, const char *command_db, bool create, const bson_t *body,
-                  const bson_t **reply, struct error *err);
+[[nodiscard]] bool primary_call(struct request *r, const char *db, const char *command_db, bool create,
+                                const bson_t *body, const bson_t **reply, struct error *err);
 
 // A command for every shard that has a part of the collection. Each call carries its shard version.
 struct broadcast {
@@ -27,18 +27,20 @@ struct broadcast {
 };
 // Runs the command and appends raw: {<connection string>: reply, ...}. If a shard fails, it also appends ok: 0 with the
 // code, codeName and errmsg of the first failure.
-bool broadcast_run(struct broadcast *b, const char *ns, bson_t *reply, struct error *err);
+[[nodiscard]] bool broadcast_run(struct broadcast *b, const char *ns, bson_t *reply, struct error *err);
 
 // Splits a command's argument "db.coll". Fails with InvalidNamespace.
-bool split_namespace(struct request *r, const char *ns, const char **db, const char **coll, struct error *err);
+[[nodiscard]] bool split_namespace(struct request *r, const char *ns, const char **db, const char **coll,
+                                   struct error *err);
 // Reads the first field of an admin command as "db.coll". Fails with TypeMismatch or InvalidNamespace.
-bool namespace_argument(struct request *r, const char **ns, const char **db, const char **coll, struct error *err);
+[[nodiscard]] bool namespace_argument(struct request *r, const char **ns, const char **db, const char **coll,
+                                      struct error *err);
 
 // If a shard or config server does not know an internal command, rewrites err to name the client's command as
 // unsupported.
 void name_unsupported(const struct request *r, struct error *err);
 
 // Rejects a MongoDB command that shardlet does not implement.
-bool run_not_supported(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_not_supported(struct request *r, bson_t *reply, struct error *err);
 
 #endif

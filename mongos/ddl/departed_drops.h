@@ -13,7 +13,7 @@
 // Waits for those commands if they could undo the request. If the request is itself a drop or a rename, registers it
 // until its operation ends. Fails if the wait is interrupted. A statement of a transaction fails with LockTimeout
 // instead of waiting. May yield.
-bool departed_drops_admit(struct request *r, struct error *err);
+[[nodiscard]] bool departed_drops_admit(struct request *r, struct error *err);
 // Notes the running call to the coordinator if the operation is registered. Pass NULL when that call has ended. Does not
 // yield.
 void departed_drops_note_call(struct operation *op, const struct shard_call *call);

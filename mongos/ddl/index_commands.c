@@ -7,7 +7,7 @@
 
 // Checks that each new unique index begins with the shard key or with _id. Uniqueness can be enforced across shards
 // only if equal keys are on the same shard.
-static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {
+[[nodiscard]] static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {
   bson_t indexes;
   bson_iter_t it;
   if (!placement_sharded(p) || !doc_doc(b->r->body, "indexes", &indexes) || !bson_iter_init(&it, &indexes)) return true;
@@ -26,7 +26,7 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
   return true;
 }
 
-static bool create_indexes(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_indexes(struct request *r, bson_t *reply, struct error *err) {
   bson_t indexes;
   if (!request_needs_collection(r, err) || !request_required_doc(r, "indexes", &indexes, err)) return false;
   struct broadcast b = {.r = r,
@@ -39,11 +39,11 @@ static bool create_indexes(struct request *r, bson_t *reply, struct error *err) 
   return broadcast_run(&b, r->ns, reply, err);
 }
 
-static bool run_create_indexes(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_create_indexes(struct request *r, bson_t *reply, struct error *err) {
   return hooks_of(r)->run_index_change(r, create_indexes, reply, err);
 }
 
-static bool run_drop_indexes(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_drop_indexes(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
   struct broadcast b = {
       .r = r, .body = forward_body(r, NULL), .flat_if_single = true, .raw_failure = true, .led = true};
@@ -55,8 +55,8 @@ struct list_job {
   bson_t *reply;
 };
 
-static bool list_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                         struct error *err) {
+[[nodiscard]] static bool list_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                       struct error *err) {
   struct list_job *j = ctx;
   if (p->kind == PLACE_NOWHERE) return error_set(err, ERR_NamespaceNotFound, "ns does not exist: %s", p->ns);
   struct shard_call call = {.body = forward_body(j->r, NULL)};
@@ -75,7 +75,7 @@ static bool list_attempt(struct operation *op, struct router *rt, const struct p
   return cursor_reply_direct(j->r, &call, p->ns, false, j->reply, err);
 }
 
-static bool run_list_indexes(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_list_indexes(struct request *r, bson_t *reply, struct error *err) {
   struct list_job j = {.r = r, .reply = reply};
   if (!request_needs_collection(r, err)) return false;
   return routed_run(r->op, router_of(r), r->ns, "listIndexes", false, list_attempt, &j, err);

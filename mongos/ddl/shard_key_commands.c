@@ -8,7 +8,7 @@
 #include "mongos/routing/shard_names.h"
 
 // Forwards the command under its internal name, for example reshardCollection as _shardsvrReshardCollection.
-static bool run_on_primary_shard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_on_primary_shard(struct request *r, bson_t *reply, struct error *err) {
   const char *const own[] = {r->name, "writeConcern", "lsid", "txnNumber", "maxTimeMS", NULL};
   const char *ns, *db, *coll;
   if (!shard_name_resolve(r, "toShard", err) || !shard_name_resolve(r, "shardDistribution", err)) return false;

@@ -46,7 +46,8 @@ static void append_row(struct arena *a, const char *shard, const bson_iter_t *ro
   bson_array_end_doc(array, doc);
 }
 
-static bool append_rows(struct arena *a, const struct shard_call *call, struct bson_array *array, struct error *err) {
+[[nodiscard]] static bool append_rows(struct arena *a, const struct shard_call *call, struct bson_array *array,
+                                      struct error *err) {
   bson_t cursor, batch;
   if (!doc_doc(call->reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
   if (doc_i64(&cursor, "id", 0))
@@ -87,7 +88,7 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
   return true;
 }
 
-static bool run_current_op(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_current_op(struct request *r, bson_t *reply, struct error *err) {
   bson_t *array = arena_bson(r->op->arena), *options = arena_bson(r->op->arena);
   BSON_APPEND_BOOL(options, "idleConnections", doc_bool(r->body, "$all", false));
   return current_operations(r, options, array, err) && current_op_reply(r, array, reply, err);
@@ -95,7 +96,8 @@ static bool run_current_op(struct request *r, bson_t *reply, struct error *err) 
 
 // --- Killing ---
 
-static bool kill_on_shard(struct request *r, const char *shard, int64_t id, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool kill_on_shard(struct request *r, const char *shard, int64_t id, bson_t *reply,
+                                        struct error *err) {
   struct target target = target_unversioned(shard);
   bson_t *body = ARENA_BCON(r->op->arena, "killOp", BCON_INT32(1), "op", BCON_INT64(id));
   struct shard_call *call = shard_calls_new(r->op->arena, &target, 1, body);
@@ -107,7 +109,7 @@ static bool kill_on_shard(struct request *r, const char *shard, int64_t id, bson
   return true;
 }
 
-static bool run_kill_op(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_kill_op(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it;
   if (doc_get(r->body, "op", &it) && iter_is_number(&it)) {
     current_op_kill(r, iter_i64(&it), reply);

@@ -7,26 +7,26 @@
 #include "mongos/diagnostics/hello.h"
 #include "mongos/reads/aggregate.h"
 
-static bool run_is_db_grid(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_is_db_grid(struct request *r, bson_t *reply, struct error *err) {
   const char *host = router_of(r)->host_port;
   bson_append_int32(reply, "isdbgrid", -1, 1);
   bson_append_utf8(reply, "hostname", -1, host, (int)(strrchr(host, ':') - host));
   return true;
 }
 
-static bool run_get_parameter(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_get_parameter(struct request *r, bson_t *reply, struct error *err) {
   return parameters_get(&router_of(r)->parameters, r, reply, err);
 }
 
-static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
   return parameters_set(&router_of(r)->parameters, r, reply, err);
 }
 
-static bool run_profile(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_profile(struct request *r, bson_t *reply, struct error *err) {
   return profile_set(dispatcher_profile(router_of(r)->dispatcher), r, reply, err);
 }
 
-static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *err) {
   conn_pool_stats_append(router_of(r)->remotes, reply);
   bson_t *sets = DOC_BEGIN(reply, "replicaSets");
   shard_registry_append_status(router_of(r)->shards, sets);
@@ -34,23 +34,23 @@ static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *
   return true;
 }
 
-static bool run_diagnostic_data(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_diagnostic_data(struct request *r, bson_t *reply, struct error *err) {
   diagnostic_data_append(r, router_of(r)->dispatcher, false, reply);
   return true;
 }
 
-static bool run_cmd_line_opts(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_cmd_line_opts(struct request *r, bson_t *reply, struct error *err) {
   command_line_append(router_of(r)->command_line, NULL, reply);
   return true;
 }
 
-static bool run_list_commands(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_list_commands(struct request *r, bson_t *reply, struct error *err) {
   dispatcher_list(router_of(r)->dispatcher, reply);
   return true;
 }
 
 // Fails without an error code, as MongoDB does. Shells and tools recognize a router by the field `info`.
-static bool run_repl_set_status(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_repl_set_status(struct request *r, bson_t *reply, struct error *err) {
   BCON_APPEND(reply, "info", "mongos", "ok", BCON_DOUBLE(0), "errmsg",
               "replSetGetStatus is not supported through mongos");
   return true;

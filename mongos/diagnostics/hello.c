@@ -33,7 +33,7 @@ static void agree_on_compression(struct request *r, bson_t *reply) {
   bson_destroy(&agreed);
 }
 
-static bool answer(struct request *r, const char *primary_field, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool answer(struct request *r, const char *primary_field, bson_t *reply, struct error *err) {
   struct topology *topology = &router_of(r)->topology;
   if (!quiesce_check(err) || !quiesce_mode_await_topology(r, topology, err) || !quiesce_check(err)) return false;
   if (!load_balancer_hello(r, reply, err)) return false;

@@ -6,7 +6,7 @@
 
 enum { WIRE_VERSION_MIN = 0, WIRE_VERSION_MAX = 25 };
 
-bool run_hello(struct request *r, bson_t *reply, struct error *err);
-bool run_is_master(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_hello(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_is_master(struct request *r, bson_t *reply, struct error *err);
 
 #endif

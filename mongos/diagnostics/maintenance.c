@@ -36,8 +36,8 @@ static bool found_no_lock(const bson_t *body, const struct error *err) {
 
 // Sends the command to a shard's primary, or to the config servers' primary if `shard` is NULL, and appends the reply
 // to `raw`. The command is never retried, because fsync locks are counted.
-static bool ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, bson_t *raw,
-                struct error *err) {
+[[nodiscard]] static bool ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
+                              bson_t *raw, struct error *err) {
   struct replica_set *set = shard ? shard_registry_get(op, rt->shards, shard, err) : rt->config;
   const char *name = set ? arena_strdup(op->arena, replica_set_string(set)) : NULL;
   const bson_t *reply;
@@ -71,7 +71,7 @@ static void undo_lock(struct operation *op, void *arg) {
 }
 
 // Locks the config servers last, because a shard may need them to finish its running work.
-static bool run_fsync(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_fsync(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   bson_t *body = forward_body(r, NULL), *raw = arena_bson(r->op->arena);
   struct shard_type *shards;
@@ -91,7 +91,7 @@ static bool run_fsync(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // Sends the command to all shards, even if some fail, and reports the first error.
-static bool ask_shards(struct request *r, bson_t *raw, struct error *err) {
+[[nodiscard]] static bool ask_shards(struct request *r, bson_t *raw, struct error *err) {
   struct router *rt = router_of(r);
   struct shard_type *shards;
   struct error other = {0};
@@ -104,19 +104,19 @@ static bool ask_shards(struct request *r, bson_t *raw, struct error *err) {
   return ok;
 }
 
-static bool run_unlock(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_unlock(struct request *r, bson_t *reply, struct error *err) {
   bson_t *raw = arena_bson(r->op->arena);
   struct error other = {0};
   bool ok = ask(r->op, router_of(r), NULL, forward_body(r, NULL), raw, err);
   return ask_shards(r, raw, ok ? err : &other) && ok && BSON_APPEND_DOCUMENT(reply, "raw", raw);
 }
 
-static bool run_on_shards(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_on_shards(struct request *r, bson_t *reply, struct error *err) {
   bson_t *raw = arena_bson(r->op->arena);
   return ask_shards(r, raw, err) && BSON_APPEND_DOCUMENT(reply, "raw", raw);
 }
 
-static bool run_compact(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_compact(struct request *r, bson_t *reply, struct error *err) {
   return error_set(err, ERR_CommandNotSupported,
                    "compact not allowed through mongos: give it to each member of a shard");
 }
@@ -132,7 +132,7 @@ static void add_finding(struct arena *a, struct findings *f, const bson_t *doc) 
   ARENA_PUSH(a, f->docs, f->n, f->cap, doc_copy(a, doc));
 }
 
-static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {
+[[nodiscard]] static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {
   static const char *const own[] = {"cursor", "$readPreference", NULL};
   const bson_t *reply;
   if (database_is_on_config(db)) return true; // the shards store no part of it
@@ -149,7 +149,8 @@ static bool check_database(struct request *r, const char *db, struct findings *f
 
 // Reports a collection whose database is missing in config.databases. It reads the collection again first, because both
 // may have been dropped between the two reads.
-static bool check_hidden(struct request *r, const bson_t *collection, struct findings *f, struct error *err) {
+[[nodiscard]] static bool check_hidden(struct request *r, const bson_t *collection, struct findings *f,
+                                       struct error *err) {
   bson_t *finding = arena_bson(r->op->arena);
   const bson_t **still;
   size_t n;
@@ -161,7 +162,7 @@ static bool check_hidden(struct request *r, const bson_t *collection, struct fin
   return true;
 }
 
-static bool check_cluster(struct request *r, struct findings *f, struct error *err) {
+[[nodiscard]] static bool check_cluster(struct request *r, struct findings *f, struct error *err) {
   struct arena *a = r->op->arena;
   const bson_t **collections, **databases, *all = arena_bson(a);
   size_t n_collections, n;
@@ -183,7 +184,7 @@ static bool check_cluster(struct request *r, struct findings *f, struct error *e
   return ok;
 }
 
-static bool run_check(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_check(struct request *r, bson_t *reply, struct error *err) {
   struct findings f = {0};
   bson_t options;
   if (!r->coll && doc_double(r->body, r->name, 0) != 1)
@@ -211,7 +212,7 @@ void cluster_parameters_load(struct operation *op, struct router *rt) {
     log_debug("SHARDING", "Failed to read the cluster parameters", "error:e", &err);
 }
 
-static bool run_get_parameter(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_get_parameter(struct request *r, bson_t *reply, struct error *err) {
   cluster_parameters_load(r->op, router_of(r));
   return cluster_parameters_get(router_of(r)->dispatcher, r, reply, err);
 }
@@ -237,7 +238,7 @@ static void refresh_stream_options(struct operation *op, size_t i, void *ctx) {
                     x->shards[i].name, cause.message);
 }
 
-static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   if (!cluster_parameter_set(rt->dispatcher, r, rt->clock.time, err)) return false;
   const bson_t *given = ITER_DOC(&r->first);

@@ -4,6 +4,6 @@
 
 #include "mongos/router.h"
 
-bool run_server_status(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_server_status(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -18,8 +18,8 @@ struct stats_job {
 
 // Asks every shard that has a part of the collection. The client's `scale` is omitted, because the router applies it
 // once to the totals.
-static bool ask_all(struct stats_job *j, struct operation *op, struct router *rt, const struct placement *p,
-                    struct shard_call **calls, size_t *n, struct error *err) {
+[[nodiscard]] static bool ask_all(struct stats_job *j, struct operation *op, struct router *rt,
+                                  const struct placement *p, struct shard_call **calls, size_t *n, struct error *err) {
   static const char *const scaled[] = {"scale", NULL};
   struct target *targets;
   *n = placement_all(op->arena, p, &targets);
@@ -126,8 +126,8 @@ static void reply_coll_stats(struct stats_job *j, const struct placement *p, con
   bson_append_document_end(reply, &shards);
 }
 
-static bool coll_stats_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                               struct error *err) {
+[[nodiscard]] static bool coll_stats_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                             void *ctx, struct error *err) {
   struct stats_job *j = ctx;
   struct shard_call *calls = NULL;
   size_t n = 0;
@@ -136,13 +136,13 @@ static bool coll_stats_attempt(struct operation *op, struct router *rt, const st
   return true;
 }
 
-static bool read_scale(const struct request *r, int64_t *scale, struct error *err) {
+[[nodiscard]] static bool read_scale(const struct request *r, int64_t *scale, struct error *err) {
   *scale = doc_i64(r->body, "scale", 1);
   if (*scale >= 1 && *scale <= INT32_MAX) return true;
   return field_below(err, "scale", 1, *scale);
 }
 
-static bool run_coll_stats(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_coll_stats(struct request *r, bson_t *reply, struct error *err) {
   struct stats_job j = {.r = r, .reply = reply};
   if (!request_needs_collection(r, err) || !read_scale(r, &j.scale, err)) return false;
   return routed_run(r->op, router_of(r), r->ns, "collStats", false, coll_stats_attempt, &j, err);
@@ -200,7 +200,7 @@ static void reply_db_stats(struct request *r, const struct shard_call *calls, si
   append_size(reply, calls, n, "fsTotalSize");
 }
 
-static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   struct shard_type *shards;
   size_t n;
@@ -225,7 +225,7 @@ static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
 
 // --- dataSize and validate ---
 
-static bool check_range(const struct request *r, const struct shard_key *k, struct error *err) {
+[[nodiscard]] static bool check_range(const struct request *r, const struct shard_key *k, struct error *err) {
   bson_t given;
   if (!doc_doc(r->body, "keyPattern", &given) || bson_empty(&given)) return true;
   if (!shard_key_equal_patterns(&given, k->pattern)) {
@@ -240,8 +240,8 @@ static bool check_range(const struct request *r, const struct shard_key *k, stru
   return true;
 }
 
-static bool data_size_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                              struct error *err) {
+[[nodiscard]] static bool data_size_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                            void *ctx, struct error *err) {
   struct stats_job *j = ctx;
   struct shard_call *calls = NULL;
   size_t n = 0;
@@ -253,15 +253,15 @@ static bool data_size_attempt(struct operation *op, struct router *rt, const str
   return true;
 }
 
-static bool run_data_size(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_data_size(struct request *r, bson_t *reply, struct error *err) {
   struct stats_job j = {.r = r, .reply = reply, .scale = 1};
   const char *ns;
   if (!request_required_str(r, r->name, &ns, err) || !namespace_valid(ns, err)) return false;
   return routed_run(r->op, router_of(r), ns, "dataSize", false, data_size_attempt, &j, err);
 }
 
-static bool validate_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                             struct error *err) {
+[[nodiscard]] static bool validate_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                           void *ctx, struct error *err) {
   struct stats_job *j = ctx;
   struct shard_call *calls;
   size_t n;
@@ -285,7 +285,7 @@ static bool validate_attempt(struct operation *op, struct router *rt, const stru
   return true;
 }
 
-static bool run_validate(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_validate(struct request *r, bson_t *reply, struct error *err) {
   struct stats_job j = {.r = r, .reply = reply, .scale = 1};
   if (!request_needs_collection(r, err)) return false;
   return routed_run(r->op, router_of(r), r->ns, "validate", false, validate_attempt, &j, err);

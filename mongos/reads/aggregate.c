@@ -40,7 +40,8 @@ static const bson_t *name_shard(void *ctx, struct arena *scratch, const char *sh
   return named;
 }
 
-static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct router_cursor *c, struct error *err) {
+[[nodiscard]] static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct router_cursor *c,
+                                        struct error *err) {
   struct arena *a = cursor_arena(c);
   const struct pipeline_split *split = &j->plan.split;
   if (j->plan.initial != NULL) cursor_set_tap(c, name_shard, NULL);
@@ -63,8 +64,9 @@ static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct ro
   return true;
 }
 
-static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct router *rt, const struct placement *p,
-                           const struct target *targets, size_t n, struct error *err) {
+[[nodiscard]] static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct router *rt,
+                                         const struct placement *p, const struct target *targets, size_t n,
+                                         struct error *err) {
   struct request *r = j->r;
   struct router_cursor *c = router_cursor_new(rt, r, p->ns);
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, aggregate_for_shards(op->arena, r->body, &j->plan));
@@ -80,16 +82,16 @@ static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct
   return router_cursor_reply(op, c, true, j->batch_size, false, j->reply, err);
 }
 
-static bool aggregate_one(struct aggregate_job *j, struct operation *op, struct router *rt, const struct placement *p,
-                          const struct target *target, struct error *err) {
+[[nodiscard]] static bool aggregate_one(struct aggregate_job *j, struct operation *op, struct router *rt,
+                                        const struct placement *p, const struct target *target, struct error *err) {
   struct shard_call call = {.target = *target, .body = forward_body(j->r, NULL)};
   shard_call_run(j->r, op, &call, CALL_READ);
   if (!shard_calls_ok(rt, p, &call, 1, err)) return false;
   return cursor_reply_direct(j->r, &call, p->ns, false, j->reply, err);
 }
 
-static bool aggregate_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                              struct error *err) {
+[[nodiscard]] static bool aggregate_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                            void *ctx, struct error *err) {
   struct aggregate_job *j = ctx;
   if (p->kind == PLACE_NOWHERE) {
     if (!collection_uuid_check_absent(op->arena, j->r->body, p->ns, err)) return false;
@@ -122,7 +124,7 @@ static bool wants_explain(const struct request *r) {
 }
 
 // {aggregate, explain: true} is the older form of the explain command.
-static bool run_explain_flag(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_explain_flag(struct request *r, bson_t *reply, struct error *err) {
   static const char *const flag[] = {"explain", NULL};
   bson_t *body = arena_bson(r->op->arena);
   bson_append_document(body, "explain", -1, forward_body(r, flag));
@@ -132,7 +134,7 @@ static bool run_explain_flag(struct request *r, bson_t *reply, struct error *err
 
 // Plans the pipeline. The router parses it before it knows the collection's default collation, which can change the
 // order of the boundaries of a $bucket. So it looks the collation up if that order is the error.
-static bool plan_job(struct aggregate_job *j, const bson_t *let, struct error *err) {
+[[nodiscard]] static bool plan_job(struct aggregate_job *j, const bson_t *let, struct error *err) {
   enum { BOUNDARIES_UNSORTED = 40194, DEFAULT_WITHIN_BOUNDARIES = 40199 }; // error codes
   struct request *r = j->r;
   struct arena *a = r->op->arena;

@@ -7,11 +7,11 @@
 #include "mongos/cursors/router_cursor.h"
 
 // Parses a request's pipeline into `a`, which must live as long as the pipeline is used.
-struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
-                                 const bson_t *command, struct error *err);
+[[nodiscard]] struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages,
+                                               const bson_t *let, const bson_t *command, struct error *err);
 // Parses the router's half of a split pipeline, which may have more stages than a client's pipeline.
-struct pipeline *aggregate_parse_merger(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
-                                        const bson_t *command, struct error *err);
+[[nodiscard]] struct pipeline *aggregate_parse_merger(struct operation *op, struct arena *a, const bson_t *stages,
+                                                      const bson_t *let, const bson_t *command, struct error *err);
 
 // The division of a pipeline between a collection's shards and the router.
 struct aggregate_plan {
@@ -26,8 +26,8 @@ struct aggregate_plan {
   const struct aggregate_plan *variants;
 };
 // Plans a pipeline. Fails with CommandNotSupported for a stage that only replica sets support.
-bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
-                    const bson_t *command, struct aggregate_plan *out, struct error *err);
+[[nodiscard]] bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                                  const bson_t *command, struct aggregate_plan *out, struct error *err);
 // Replaces the plan by its variant for the collection. Call it in each attempt.
 void aggregate_plan_select(struct aggregate_plan *plan, const struct placement *p);
 
@@ -35,12 +35,12 @@ void aggregate_plan_select(struct aggregate_plan *plan, const struct placement *
 bson_t *aggregate_for_shards(struct arena *a, const bson_t *body, const struct aggregate_plan *plan);
 
 // Runs {aggregate: 1}, whose pipeline begins with a stage that the router produces itself.
-bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *reply, struct error *err);
 // Returns the rows of $shardedDataDistribution.
-bool data_distribution(struct request *r, const bson_t ***rows, size_t *n, struct error *err);
+[[nodiscard]] bool data_distribution(struct request *r, const bson_t ***rows, size_t *n, struct error *err);
 // Appends $listClusterCatalog's documents to the empty array.
-bool cluster_catalog(struct request *r, const bson_value_t *options, bson_t *array, struct error *err);
+[[nodiscard]] bool cluster_catalog(struct request *r, const bson_value_t *options, bson_t *array, struct error *err);
 // Appends $currentOp's documents to the empty array. They describe all shards, or this router if localOps is set.
-bool current_operations(struct request *r, const bson_t *options, bson_t *array, struct error *err);
+[[nodiscard]] bool current_operations(struct request *r, const bson_t *options, bson_t *array, struct error *err);
 
 #endif

@@ -31,8 +31,8 @@ static bool rows_of_array(struct arena *a, const bson_t *array, struct rows *out
 }
 
 // $documents: [...], or an expression that gives an array.
-static bool documents_rows(struct operation *op, struct arena *a, const bson_value_t *argument, const bson_t *let,
-                           struct rows *out, struct error *err) {
+[[nodiscard]] static bool documents_rows(struct operation *op, struct arena *a, const bson_value_t *argument,
+                                         const bson_t *let, struct rows *out, struct error *err) {
   if (!let_evaluate(a, let, &let, err)) return false;
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   struct expression *e = vars != NULL ? expression_parse(a, argument, vars, err) : NULL;
@@ -47,12 +47,13 @@ static bool documents_rows(struct operation *op, struct arena *a, const bson_val
          error_set(err, 40228, "$documents: every element of the array must be an object");
 }
 
-static bool admin_only(const struct request *r, const char *stage, int32_t code, struct error *err) {
+[[nodiscard]] static bool admin_only(const struct request *r, const char *stage, int32_t code, struct error *err) {
   if (strcmp(r->db, "admin") == 0) return true;
   return error_set(err, code, "%s must be run on the admin database", stage);
 }
 
-static bool distribution_rows(struct request *r, const bson_value_t *argument, struct rows *out, struct error *err) {
+[[nodiscard]] static bool distribution_rows(struct request *r, const bson_value_t *argument, struct rows *out,
+                                            struct error *err) {
   enum { ERR_NOT_EMPTY = 6789100, ERR_NOT_ADMIN = 6789102 };
   if (argument->value_type != BSON_TYPE_DOCUMENT || argument->value.v_doc.data_len != 5) {
     return error_set(err, ERR_NOT_EMPTY, "The $shardedDataDistribution stage specification must be an empty object");
@@ -68,8 +69,9 @@ static const char *first_stage_name(const bson_t *stages) {
   return has ? bson_iter_key(&stage) : "an empty pipeline";
 }
 
-static bool rows_of(struct request *r, const bson_t *stages, const char *stage, const bson_value_t *argument,
-                    const bson_t *let, struct rows *out, struct error *err) {
+[[nodiscard]] static bool rows_of(struct request *r, const bson_t *stages, const char *stage,
+                                  const bson_value_t *argument, const bson_t *let, struct rows *out,
+                                  struct error *err) {
   if (stage == NULL) {
     return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid for '%s'; a collection is required.",
                      first_stage_name(stages));

@@ -11,9 +11,9 @@
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 
-static struct pipeline *parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
-                              const bson_t *command, struct pipeline_routing *routing, bool is_part,
-                              struct error *err) {
+[[nodiscard]] static struct pipeline *parse(struct operation *op, struct arena *a, const bson_t *stages,
+                                            const bson_t *let, const bson_t *command, struct pipeline_routing *routing,
+                                            bool is_part, struct error *err) {
   const struct collation *collation;
   if (!let_evaluate(a, let, &let, err) || !collation_of(a, command, &collation, err)) return NULL;
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);

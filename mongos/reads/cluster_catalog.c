@@ -13,8 +13,8 @@ struct defaults {
 
 // Reads the document with this _id from a collection in `config`, and sets *row to NULL if there is none. It bypasses
 // the router's cache, which may not show moves that were made through other routers.
-static bool config_row(struct request *r, const char *collection, const char *id, const bson_t **row,
-                       struct error *err) {
+[[nodiscard]] static bool config_row(struct request *r, const char *collection, const char *id, const bson_t **row,
+                                     struct error *err) {
   bson_t *filter = arena_bson(r->op->arena);
   const bson_t **docs;
   size_t n;
@@ -25,8 +25,8 @@ static bool config_row(struct request *r, const char *collection, const char *id
 }
 
 // Appends the shards that store the collection. If `tracked` is NULL, that is the database's primary shard.
-static bool append_shards(struct catalog_listing *l, const char *primary, const bson_t *tracked, bson_t *row,
-                          struct error *err) {
+[[nodiscard]] static bool append_shards(struct catalog_listing *l, const char *primary, const bson_t *tracked,
+                                        bson_t *row, struct error *err) {
   struct operation *op = l->r->op;
   bson_t *body = arena_bson(op->arena), *one = arena_bson(op->arena), query, values;
   const bson_t *reply;
@@ -58,7 +58,7 @@ static void append_balancing(const struct defaults *d, const bson_t *tracked, bs
   doc_append_num(row, "chunkSize", own > 0 ? own / MEGABYTE : d->chunk_mb);
 }
 
-static bool find_primary(struct request *r, const char *db, struct defaults *d, struct error *err) {
+[[nodiscard]] static bool find_primary(struct request *r, const char *db, struct defaults *d, struct error *err) {
   const bson_t *database = NULL;
   if (d->db != NULL && strcmp(d->db, db) == 0) return true;
   if (!database_is_on_config(db) && !config_row(r, "databases", db, &database, err)) return false;
@@ -67,8 +67,8 @@ static bool find_primary(struct request *r, const char *db, struct defaults *d, 
   return true;
 }
 
-static bool append_placement(struct catalog_listing *l, const char *db, const char *ns, bson_t *row,
-                             struct error *err) {
+[[nodiscard]] static bool append_placement(struct catalog_listing *l, const char *db, const char *ns, bson_t *row,
+                                           struct error *err) {
   struct defaults *d = l->ctx;
   const bson_t *tracked;
   bson_t key;

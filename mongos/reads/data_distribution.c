@@ -42,8 +42,8 @@ static void add_shard(struct bson_array *array, const char *shard, int64_t orpha
   bson_array_end_doc(array, row);
 }
 
-static bool distribution_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                                 struct error *err) {
+[[nodiscard]] static bool distribution_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                               void *ctx, struct error *err) {
   struct distribution_job *j = ctx;
   if (!placement_sharded(p)) return true; // dropped meanwhile
   struct aggregate_plan plan = {0};

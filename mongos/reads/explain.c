@@ -94,8 +94,8 @@ static void explain_nothing(struct explain_job *j, const struct placement *p) {
   explain_append_common(j->r, &j->inner, j->reply);
 }
 
-static bool explain_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                            struct error *err) {
+[[nodiscard]] static bool explain_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                          struct error *err) {
   struct explain_job *j = ctx;
   aggregate_plan_select(&j->plan, p);
   if (p->kind == PLACE_NOWHERE) {
@@ -133,7 +133,7 @@ static bool explain_attempt(struct operation *op, struct router *rt, const struc
 }
 
 // Finds the filter of the explained command. For an update or delete, that is the filter of its only statement.
-static bool find_filter(struct explain_job *j, struct error *err) {
+[[nodiscard]] static bool find_filter(struct explain_job *j, struct error *err) {
   const struct explainable *e = &explainable[j->kind];
   const bson_t *holder = &j->inner;
   bson_t list;
@@ -161,7 +161,7 @@ static bool which(const char *name, enum explained *out) {
   return false;
 }
 
-static bool prepare(struct explain_job *j, struct error *err) {
+[[nodiscard]] static bool prepare(struct explain_job *j, struct error *err) {
   if (!find_filter(j, err)) return false;
   if (j->kind == EXPLAIN_FIND) return find_window_parse(j->r->op, &j->inner, &j->window, err);
   bool on_config = database_is_on_config(j->r->db);
@@ -175,7 +175,7 @@ static bool prepare(struct explain_job *j, struct error *err) {
 }
 
 // Explains {aggregate: 1}. All stages belong to the router, and they are described without being run.
-static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
+[[nodiscard]] static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
   struct arena *a = j->r->op->arena;
   bson_t stages, *described = arena_bson(a);
   if (!doc_doc(&j->inner, "pipeline", &stages)) bson_init(&stages);

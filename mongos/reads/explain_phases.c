@@ -27,8 +27,8 @@ bool explain_has_phases(const struct explained_write *w) {
   return write_target(&t, 0, &where, &ignored) && where.alone;
 }
 
-static const bson_t *explain_on(const struct explained_write *w, const struct target *targets, size_t n,
-                                const bson_t *command, const char *stage, struct error *err) {
+[[nodiscard]] static const bson_t *explain_on(const struct explained_write *w, const struct target *targets, size_t n,
+                                              const bson_t *command, const char *stage, struct error *err) {
   struct arena *a = w->r->op->arena;
   int64_t started = clock_mono_ms();
   bson_value_t inner = value_doc(command);
@@ -41,7 +41,8 @@ static const bson_t *explain_on(const struct explained_write *w, const struct ta
 }
 
 // Returns the filter of the second phase, and sets *to to its shard.
-static const bson_t *aim(const struct explained_write *w, const bson_t *sort, struct target *to, struct error *err) {
+[[nodiscard]] static const bson_t *aim(const struct explained_write *w, const bson_t *sort, struct target *to,
+                                       struct error *err) {
   struct arena *a = w->r->op->arena;
   bson_t *any = arena_bson(a), array_filters;
   BSON_APPEND_NULL(any, "_id");

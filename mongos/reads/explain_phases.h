@@ -18,6 +18,6 @@ struct explained_write {
 bool explain_has_phases(const struct explained_write *w);
 // Appends the explanation. At the verbosity queryPlanner, it runs no search, and shows the write for the first shard
 // with a null _id.
-bool explain_phases(const struct explained_write *w, bson_t *reply, struct error *err);
+[[nodiscard]] bool explain_phases(const struct explained_write *w, bson_t *reply, struct error *err);
 
 #endif

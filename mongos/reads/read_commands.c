@@ -10,7 +10,7 @@
 #include "mongos/reads/views.h"
 #include "mongos/routing/snapshot.h"
 
-static bool run_get_more(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_get_more(struct request *r, bson_t *reply, struct error *err) {
   if (!iter_is_number(&r->first)) {
     return error_set(err, ERR_TypeMismatch, "BSON field 'getMore.getMore' is the wrong type, expected type 'long'");
   }
@@ -33,7 +33,7 @@ static void append_ids(bson_t *reply, const char *name, const int64_t *ids, size
   bson_array_end(reply, &array);
 }
 
-static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err) {
   bson_t ids;
   if (!request_required_doc(r, "cursors", &ids, err)) return false;
   size_t n = bson_count_keys(&ids), n_killed = 0, n_missing = 0;
@@ -56,43 +56,43 @@ static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err
 
 // --- Commands that support snapshot reads ---
 
-static bool snapshot_find(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool snapshot_find(struct request *r, bson_t *reply, struct error *err) {
   return snapshot_read(r, run_find, reply, err);
 }
 
-static bool snapshot_distinct(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool snapshot_distinct(struct request *r, bson_t *reply, struct error *err) {
   return snapshot_read(r, run_distinct, reply, err);
 }
 
-static bool snapshot_aggregate(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool snapshot_aggregate(struct request *r, bson_t *reply, struct error *err) {
   return snapshot_read(r, run_aggregate, reply, err);
 }
 
-static bool run_count_all(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_count_all(struct request *r, bson_t *reply, struct error *err) {
   return views_read(r, run_count, reply, err);
 }
 
-static bool run_explain_all(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_explain_all(struct request *r, bson_t *reply, struct error *err) {
   return map_reduce_explained(router_of(r)->dispatcher, r, err) && views_read(r, run_explain, reply, err);
 }
 
-static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) {
   return map_reduce_run(router_of(r)->dispatcher, r, reply, err);
 }
 
-static bool run_file_md5(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_file_md5(struct request *r, bson_t *reply, struct error *err) {
   return file_md5_run(r, router_foreign_reads(r->op->arena, r, &r->op), reply, err);
 }
 
-static bool run_find_at(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_find_at(struct request *r, bson_t *reply, struct error *err) {
   return views_read(r, snapshot_find, reply, err);
 }
 
-static bool run_distinct_at(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_distinct_at(struct request *r, bson_t *reply, struct error *err) {
   return views_read(r, snapshot_distinct, reply, err);
 }
 
-static bool run_aggregate_at(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_aggregate_at(struct request *r, bson_t *reply, struct error *err) {
   return views_read(r, snapshot_aggregate, reply, err);
 }
 

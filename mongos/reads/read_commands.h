@@ -4,10 +4,10 @@
 
 #include "mongos/router.h"
 
-bool run_find(struct request *r, bson_t *reply, struct error *err);
-bool run_count(struct request *r, bson_t *reply, struct error *err);
-bool run_distinct(struct request *r, bson_t *reply, struct error *err);
-bool run_aggregate(struct request *r, bson_t *reply, struct error *err);
-bool run_explain(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_find(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_count(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_distinct(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_aggregate(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_explain(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -21,8 +21,8 @@ struct read_job {
 };
 
 // Finds the shards that the job's filter targets.
-static bool targets_of(struct read_job *j, struct operation *op, const struct placement *p, struct target **targets,
-                       size_t *n, struct error *err) {
+[[nodiscard]] static bool targets_of(struct read_job *j, struct operation *op, const struct placement *p,
+                                     struct target **targets, size_t *n, struct error *err) {
   struct filter_spec f = {.filter = &j->filter, .options = j->r->body, .command = j->r->body, .op = j->r->op};
   bool exact;
   return placement_targets(op->arena, p, &f, targets, n, &exact, err);
@@ -44,8 +44,8 @@ static void reply_count(bson_t *reply, const struct shard_call *calls, size_t n,
   doc_append_num(reply, "n", total);
 }
 
-static bool count_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                          struct error *err) {
+[[nodiscard]] static bool count_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                        struct error *err) {
   static const char *const windowed[] = {"skip", "limit", NULL};
   struct read_job *j = ctx;
   struct request *r = j->r;
@@ -90,8 +90,8 @@ static int compare_distinct(const void *a, const void *b) {
 
 // Appends the union of the shards' values in ascending order, without duplicates. A single shard's values are sorted
 // too, because it returns them in the order in which it finds them. Yields, because there can be a million values.
-static bool reply_union(struct operation *op, const struct collation *c, const struct shard_call *calls, size_t n,
-                        bson_t *reply, struct error *err) {
+[[nodiscard]] static bool reply_union(struct operation *op, const struct collation *c, const struct shard_call *calls,
+                                      size_t n, bson_t *reply, struct error *err) {
   struct budget budget = {0};
   work_yields(op, &budget, NULL, NULL);
   bool ok = true;
@@ -123,8 +123,8 @@ static bool reply_union(struct operation *op, const struct collation *c, const s
   return ok;
 }
 
-static bool distinct_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                             struct error *err) {
+[[nodiscard]] static bool distinct_attempt(struct operation *op, struct router *rt, const struct placement *p,
+                                           void *ctx, struct error *err) {
   struct read_job *j = ctx;
   struct target *targets;
   size_t n;

@@ -25,7 +25,7 @@
 #include "mongos/routing/shard_list.h"
 #include "mongos/routing/snapshot.h"
 
-static bool not_negative(const bson_value_t *v, const char *field, int64_t *out, struct error *err) {
+[[nodiscard]] static bool not_negative(const bson_value_t *v, const char *field, int64_t *out, struct error *err) {
   *out = value_is_number(v) ? value_i64(v) : 0;
   return *out >= 0 || field_below(err, field, 0, *out);
 }
@@ -115,8 +115,8 @@ static bool allows_partial(const struct find_job *j) {
 }
 
 // Fails only without the list of shards, because a partial result can omit a shard but not the config servers.
-static bool call_shards(const struct find_job *j, struct operation *op, struct shard_call *calls, size_t n,
-                        struct error *err) {
+[[nodiscard]] static bool call_shards(const struct find_job *j, struct operation *op, struct shard_call *calls,
+                                      size_t n, struct error *err) {
   if (!allows_partial(j)) {
     shard_calls_run(j->r, op, calls, n, CALL_READ);
     return true;
@@ -128,8 +128,8 @@ static bool call_shards(const struct find_job *j, struct operation *op, struct s
   return true;
 }
 
-static bool find_one(struct find_job *j, struct operation *op, struct router *rt, const struct placement *p,
-                     const struct target *target, struct error *err) {
+[[nodiscard]] static bool find_one(struct find_job *j, struct operation *op, struct router *rt,
+                                   const struct placement *p, const struct target *target, struct error *err) {
   bool partial = allows_partial(j);
   struct shard_call call = {.target = *target, .body = forward_body(j->r, partial_field)};
   if (!call_shards(j, op, &call, 1, err)) return false;
@@ -141,7 +141,8 @@ static bool find_one(struct find_job *j, struct operation *op, struct router *rt
   return cursor_reply_direct(j->r, &call, p->ns, doc_bool(j->r->body, "noCursorTimeout", false), j->reply, err);
 }
 
-static bool set_up_merge(struct find_job *j, const struct placement *p, struct router_cursor *c, struct error *err) {
+[[nodiscard]] static bool set_up_merge(struct find_job *j, const struct placement *p, struct router_cursor *c,
+                                       struct error *err) {
   struct arena *a = cursor_arena(c);
   const struct find_window *w = &j->window;
   cursor_set_window(c, w->skip, w->limit);
@@ -165,8 +166,9 @@ static size_t leave_out_absent(struct shard_call *calls, size_t n) {
   return kept;
 }
 
-static bool find_many(struct find_job *j, struct operation *op, struct router *rt, const struct placement *p,
-                      const struct target *targets, size_t n, struct error *err) {
+[[nodiscard]] static bool find_many(struct find_job *j, struct operation *op, struct router *rt,
+                                    const struct placement *p, const struct target *targets, size_t n,
+                                    struct error *err) {
   struct request *r = j->r;
   struct router_cursor *c = router_cursor_new(rt, r, p->ns);
   if (!set_up_merge(j, p, c, err)) {
@@ -193,8 +195,8 @@ static bool find_many(struct find_job *j, struct operation *op, struct router *r
   return router_cursor_reply(op, c, true, batch_size, doc_bool(r->body, "singleBatch", false), j->reply, err);
 }
 
-static bool find_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                         struct error *err) {
+[[nodiscard]] static bool find_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                       struct error *err) {
   struct find_job *j = ctx;
   if (p->kind == PLACE_NOWHERE) {
     if (!collection_uuid_check_absent(op->arena, j->r->body, p->ns, err)) return false;

@@ -17,7 +17,8 @@ struct find_window {
 
 // Reads the window of a find command, and may yield. Fails with BadValue for negative numbers, and if the operation is
 // interrupted or exceeds its memory limit.
-bool find_window_parse(struct operation *op, const bson_t *body, struct find_window *out, struct error *err);
+[[nodiscard]] bool find_window_parse(struct operation *op, const bson_t *body, struct find_window *out,
+                                     struct error *err);
 // Builds the find for each of several shards. The router applies `skip` itself, so the shards' limit becomes limit +
 // skip.
 bson_t *find_for_shards(struct arena *a, const bson_t *body, const struct find_window *w);

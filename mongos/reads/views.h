@@ -6,7 +6,7 @@
 #include "mongos/router.h"
 
 // Runs a reading command, or an explain of one.
-bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
-                struct error *err);
+[[nodiscard]] bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply, struct error *err),
+                              bson_t *reply, struct error *err);
 
 #endif

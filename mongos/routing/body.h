@@ -6,14 +6,14 @@
 
 // Sets *out to a view of the field's document, or to an empty document if the field is missing or null. Fails with
 // TypeMismatch for any other type.
-bool body_document(const struct request *r, const char *field, bson_t *out, struct error *err);
+[[nodiscard]] bool body_document(const struct request *r, const char *field, bson_t *out, struct error *err);
 
 // Evaluates the body's `let` (common/query/expression/expression.h). Sets *values to NULL if there is none.
-bool body_let(struct arena *a, const bson_t *body, const bson_t **values, struct error *err);
+[[nodiscard]] bool body_let(struct arena *a, const bson_t *body, const bson_t **values, struct error *err);
 
 // Checks that a filter is valid. Call it if the database does not exist, because no shard then gets to report the
 // error.
-bool body_filter_check(const struct request *r, const bson_t *filter, struct error *err);
+[[nodiscard]] bool body_filter_check(const struct request *r, const bson_t *filter, struct error *err);
 
 // Returns the command or statement `spec` with its collection's default collation, unless it has its own. A tracked
 // collection's default comes from the routing table. For any other collection, it comes from a shard's `reply`, which

@@ -28,7 +28,7 @@ static bool add_chunk(void *ctx, const struct chunk *c) {
   return true;
 }
 
-static bool database_version(struct request *r, const char *db, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool database_version(struct request *r, const char *db, bson_t *reply, struct error *err) {
   struct database_type found;
   bool exists;
   if (!routing_cache_database(r->op, router_of(r)->cache, db, &found, &exists, err)) return false;
@@ -40,7 +40,7 @@ static bool database_version(struct request *r, const char *db, bson_t *reply, s
 
 // Shows the cached version, even if it is known to be stale. It loads the routing table only if none is cached and
 // `cachedOnly` is not set.
-static bool run_get_shard_version(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_get_shard_version(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   if (!BSON_ITER_HOLDS_UTF8(&r->first)) {
     return error_set(err, ERR_TypeMismatch, "getShardVersion takes a namespace as a string");
@@ -71,7 +71,7 @@ static bool run_get_shard_version(struct request *r, bson_t *reply, struct error
   return true;
 }
 
-static bool run_flush_router_config(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_flush_router_config(struct request *r, bson_t *reply, struct error *err) {
   struct routing_cache *cache = router_of(r)->cache;
   const char *what = BSON_ITER_HOLDS_UTF8(&r->first) ? bson_iter_utf8(&r->first, NULL) : NULL;
   if (what == NULL) {

@@ -11,7 +11,7 @@ struct router;
 bool call_is_for_client(const struct operation *op);
 // Waits while the config primary is frozen, if the operation's calls are for a client (common/net/remote/frozen.h).
 // `noun` and `ns` name the request for users, and `ns` may be NULL. Fails only if the operation ends.
-bool client_await_config_primary(struct operation *op, struct router *rt, const char *noun, const char *ns,
-                                 struct error *err);
+[[nodiscard]] bool client_await_config_primary(struct operation *op, struct router *rt, const char *noun,
+                                               const char *ns, struct error *err);
 
 #endif

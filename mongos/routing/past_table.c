@@ -55,7 +55,8 @@ static void add_origin(struct arena *a, const struct shard_key *key, const char 
               BCON_DOCUMENT(shard_key_global_max(key, a)), "from", BCON_UTF8(shard), "}");
 }
 
-static bool build(struct entry *e, const struct routing *routing, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool build(struct entry *e, const struct routing *routing, const bson_t *reply,
+                                struct error *err) {
   bson_t listed, *moves = arena_bson(e->arena);
   if (doc_doc(reply, "moves", &listed)) bson_concat(moves, &listed);
   struct chunk_map *m = chunk_moves_undo(routing->chunks, moves, err);
@@ -69,8 +70,8 @@ static bool build(struct entry *e, const struct routing *routing, const bson_t *
   return m != NULL;
 }
 
-static struct entry *load(struct operation *op, struct router *rt, struct routing *routing, uint64_t time,
-                          struct error *err) {
+[[nodiscard]] static struct entry *load(struct operation *op, struct router *rt, struct routing *routing, uint64_t time,
+                                        struct error *err) {
   const bson_t *reply;
   bson_t *command = ARENA_BCON(op->arena, "_configsvrGetChunkMoves", BCON_UTF8(routing->ns), "epoch",
                                BCON_OID(&routing->collection.epoch));

@@ -19,7 +19,7 @@ struct past_table {
 // Gets the table of a tracked collection at `time`. The result lives as long as op's arena and `routing`. Fails with
 // StaleChunkHistory or SnapshotUnavailable if the owners at that time are unknown, and with StaleEpoch if `routing` is
 // outdated. May yield.
-bool past_table_get(struct operation *op, struct router *rt, struct routing *routing, uint64_t time,
-                    struct past_table *out, struct error *err);
+[[nodiscard]] bool past_table_get(struct operation *op, struct router *rt, struct routing *routing, uint64_t time,
+                                  struct past_table *out, struct error *err);
 
 #endif

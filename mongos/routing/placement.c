@@ -25,7 +25,7 @@ bool database_is_on_config(const char *db) {
   return strcmp(db, "config") == 0 || strcmp(db, "admin") == 0;
 }
 
-static bool create_database(struct operation *op, void *rt, const char *db, struct error *err) {
+[[nodiscard]] static bool create_database(struct operation *op, void *rt, const char *db, struct error *err) {
   bson_t *body = doc_of_str(op->arena, "_configsvrCreateDatabase", db);
   append_majority(body);
   const bson_t *reply;
@@ -61,8 +61,8 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
   return true;
 }
 
-static bool look_up(struct operation *op, struct router *rt, const char *ns, bool create, struct placement *out,
-                    struct error *err) {
+[[nodiscard]] static bool look_up(struct operation *op, struct router *rt, const char *ns, bool create,
+                                  struct placement *out, struct error *err) {
   if (!placement_get_database(op, rt, namespace_database(op->arena, ns), create, out, err)) return false;
   out->ns = ns;
   if (out->kind != PLACE_PRIMARY) return true;

@@ -41,12 +41,12 @@ bool database_is_on_config(const char *db);
 
 // Gets the placement from the cache, and refreshes an invalidated entry first. If `create` is set, it creates a missing
 // database. Fails with IllegalOperation for the database `local`, which is private to each daemon.
-bool placement_get(struct operation *op, struct router *rt, const char *ns, bool create, struct placement *out,
-                   struct error *err);
+[[nodiscard]] bool placement_get(struct operation *op, struct router *rt, const char *ns, bool create,
+                                 struct placement *out, struct error *err);
 // Like placement_get(), but for a database. The kind is PLACE_NOWHERE, PLACE_CONFIG, or PLACE_PRIMARY without
 // `routing`.
-bool placement_get_database(struct operation *op, struct router *rt, const char *db, bool create, struct placement *out,
-                            struct error *err);
+[[nodiscard]] bool placement_get_database(struct operation *op, struct router *rt, const char *db, bool create,
+                                          struct placement *out, struct error *err);
 
 bool placement_sharded(const struct placement *p); // Returns true if the collection is tracked and splittable.
 const struct shard_key *placement_key(const struct placement *p); // Requires PLACE_CHUNKS.
@@ -70,8 +70,8 @@ struct filter_spec {
 
 // Computes the shards that a filter targets. *exact is set if the filter has an equality on the full shard key. Every
 // kind except PLACE_NOWHERE has at least one target. PLACE_CONFIG always gives target_config().
-bool placement_targets(struct arena *a, const struct placement *p, const struct filter_spec *f, struct target **out,
-                       size_t *n, bool *exact, struct error *err);
+[[nodiscard]] bool placement_targets(struct arena *a, const struct placement *p, const struct filter_spec *f,
+                                     struct target **out, size_t *n, bool *exact, struct error *err);
 // Returns every shard that has a chunk, or the one shard that has an untracked collection.
 size_t placement_all(struct arena *a, const struct placement *p, struct target **out);
 
@@ -83,10 +83,10 @@ void placement_count(struct router *rt, enum targeted_family family, const struc
 // name, for the error message after the last retry.
 typedef bool (*routed_fn)(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                           struct error *err);
-bool routed_run(struct operation *op, struct router *rt, const char *ns, const char *what, bool create, routed_fn fn,
-                void *ctx, struct error *err);
-bool routed_run_database(struct operation *op, struct router *rt, const char *db, const char *what, bool create,
-                         routed_fn fn, void *ctx, struct error *err);
+[[nodiscard]] bool routed_run(struct operation *op, struct router *rt, const char *ns, const char *what, bool create,
+                              routed_fn fn, void *ctx, struct error *err);
+[[nodiscard]] bool routed_run_database(struct operation *op, struct router *rt, const char *db, const char *what,
+                                       bool create, routed_fn fn, void *ctx, struct error *err);
 
 // Invalidates the cache entry that a stale version error has proved wrong.
 void stale_learn(struct router *rt, const struct placement *p, const struct error *err);
@@ -95,8 +95,8 @@ bool stale_is(const struct error *err);
 // Returns false if the stale version error must fail the request's transaction instead. Accepts NULL for `r`.
 bool stale_may_retry(const struct request *r, const struct error *err);
 // Sleeps before retry number n, which starts at 1. The first delays are short.
-bool stale_pause(struct operation *op, int n, struct error *err);
+[[nodiscard]] bool stale_pause(struct operation *op, int n, struct error *err);
 // Replaces a stale version error after the last retry.
-bool stale_give_up(struct error *err, const char *what, const char *ns);
+[[nodiscard]] bool stale_give_up(struct error *err, const char *what, const char *ns);
 
 #endif

@@ -146,7 +146,8 @@ static uint64_t first_shared_refresh(const struct refreshes *x) {
 
 // Starts a refresh. The caller holds the mutex. Fails if the refresh `first_shared` or a later one has reached no config
 // server. Otherwise each queued request would wait for a timeout of its own.
-static bool begin_refresh(struct routing_cache *c, struct refreshes *x, uint64_t first_shared, struct error *err) {
+[[nodiscard]] static bool begin_refresh(struct routing_cache *c, struct refreshes *x, uint64_t first_shared,
+                                        struct error *err) {
   if (x->failed >= first_shared) {
     *err = c->unreachable;
     return false;
@@ -193,13 +194,13 @@ static bool is_current(const struct collection_entry *e, const struct routing *n
   return chunk_version_same_generation(&has, &e->wanted) && chunk_version_compare(&has, &e->wanted) >= 0;
 }
 
-static bool reload_shards(struct operation *op, struct routing_cache *c, struct error *err) {
+[[nodiscard]] static bool reload_shards(struct operation *op, struct routing_cache *c, struct error *err) {
   return !c->shards || shard_registry_follow(op, c->shards, err);
 }
 
 // Reads the table from the config servers once. The caller holds the entry's mutex.
-static bool refresh_once(struct operation *op, struct routing_cache *c, const char *ns, struct collection_entry *e,
-                         struct error *err) {
+[[nodiscard]] static bool refresh_once(struct operation *op, struct routing_cache *c, const char *ns,
+                                       struct collection_entry *e, struct error *err) {
   int64_t started = clock_mono_us();
   uint64_t invalidations = e->invalidations, unversioned = e->unversioned;
   struct routing *before = e->routing != NULL ? routing_ref(e->routing) : NULL, *now = NULL;
@@ -233,14 +234,14 @@ static bool refresh_once(struct operation *op, struct routing_cache *c, const ch
 }
 
 // Adds the awaited refresh to the message of a timeout. Returns false.
-static bool explain_timeout(const char *name, struct error *err) {
+[[nodiscard]] static bool explain_timeout(const char *name, struct error *err) {
   if (err->code != ERR_MaxTimeMSExpired) return false;
   return error_prefix(err, "Could not refresh the routing table of %s", name);
 }
 
 // Refreshes the entry until it is valid. Concurrent requests wait for the mutex, and then use the first one's result.
-static bool refresh(struct operation *op, struct routing_cache *c, const char *ns, struct collection_entry *e,
-                    struct error *err) {
+[[nodiscard]] static bool refresh(struct operation *op, struct routing_cache *c, const char *ns,
+                                  struct collection_entry *e, struct error *err) {
   int64_t started = clock_mono_us();
   uint64_t first_shared = first_shared_refresh(&e->refreshes);
   bool ok = true;
@@ -332,8 +333,8 @@ static void remove_dropped_databases(struct operation *op, struct routing_cache 
   c->existing_databases = n;
 }
 
-static bool database_refresh(struct operation *op, struct routing_cache *c, const char *db, struct database_entry *e,
-                             bool *exists, struct error *err) {
+[[nodiscard]] static bool database_refresh(struct operation *op, struct routing_cache *c, const char *db,
+                                           struct database_entry *e, bool *exists, struct error *err) {
   uint64_t invalidations = e->invalidations;
   struct database_type found;
   if (!catalog_load_database(op, c->config, db, &found, exists, err) || (*exists && !reload_shards(op, c, err))) {

@@ -22,8 +22,8 @@ void routing_cache_follow(struct routing_cache *c, struct shard_registry *shards
 // first failure, because the missing entries are loaded at their first use.
 void routing_cache_preload(struct operation *op, struct routing_cache *c);
 // Gets the collection's routing table, and refreshes a missing or invalidated entry first. The caller owns a reference.
-bool routing_cache_get(struct operation *op, struct routing_cache *c, const char *ns, struct routing **out,
-                       struct error *err);
+[[nodiscard]] bool routing_cache_get(struct operation *op, struct routing_cache *c, const char *ns,
+                                     struct routing **out, struct error *err);
 // Sets the placement time of the cached table to 0, so that older transactions may use it. Refreshes keep that time
 // until a chunk migrates or the collection is replaced.
 void routing_cache_ignore_placement(struct routing_cache *c, const char *ns);
@@ -38,13 +38,14 @@ void routing_cache_invalidate(struct routing_cache *c, const char *ns, const str
                               const struct chunk_version *wanted);
 
 // Copies the database's primary shard and version into op's arena. *exists is false if the database does not exist.
-bool routing_cache_database(struct operation *op, struct routing_cache *c, const char *db, struct database_type *out,
-                            bool *exists, struct error *err);
+[[nodiscard]] bool routing_cache_database(struct operation *op, struct routing_cache *c, const char *db,
+                                          struct database_type *out, bool *exists, struct error *err);
 // Like routing_cache_database(), for a database that was just found not to exist. Calls create() and reads the result.
 // If another fiber is already creating the database, waits briefly for its result first.
-bool routing_cache_create_database(struct operation *op, struct routing_cache *c, const char *db,
-                                   bool (*create)(struct operation *op, void *ctx, const char *db, struct error *err),
-                                   void *ctx, struct database_type *out, bool *exists, struct error *err);
+[[nodiscard]] bool routing_cache_create_database(struct operation *op, struct routing_cache *c, const char *db,
+                                                 bool (*create)(struct operation *op, void *ctx, const char *db,
+                                                                struct error *err),
+                                                 void *ctx, struct database_type *out, bool *exists, struct error *err);
 void routing_cache_invalidate_database(struct routing_cache *c, const char *db, const struct database_version *seen);
 
 // Remove a collection, a database with its collections, or all entries from the cache (flushRouterConfig).

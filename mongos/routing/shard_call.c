@@ -59,8 +59,8 @@ bool upsert_elsewhere(const struct error *err) {
   return err->code == ERR_WouldChangeOwningShard && err->extra != NULL && doc_bool(err->extra, "shouldUpsert", false);
 }
 
-static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard, enum call_kind kind,
-                                  struct error *err) {
+[[nodiscard]] static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard,
+                                                enum call_kind kind, struct error *err) {
   if (shard == NULL) return rt->config;
   // A partial read has awaited the list already. A failure here would count as the absence of the shard.
   struct replica_set *set = kind == CALL_PARTIAL_READ ? shard_registry_get(op, rt->shards, shard, err)
@@ -87,8 +87,9 @@ static void append_preference(const struct request *r, enum call_kind kind, bson
     bson_append_document(body, "$readPreference", -1, &r->read_preference);
 }
 
-static bool call_set(struct request *r, struct operation *op, struct replica_set *set, struct shard_call *call,
-                     enum call_kind kind, bool idempotent, const struct remote_command *cmd, struct error *err) {
+[[nodiscard]] static bool call_set(struct request *r, struct operation *op, struct replica_set *set,
+                                   struct shard_call *call, enum call_kind kind, bool idempotent,
+                                   const struct remote_command *cmd, struct error *err) {
   const bson_t *preference = is_read(kind) && r->has_read_preference ? &r->read_preference : NULL;
   if (idempotent && kind != CALL_DDL)
     return shard_call_with_retries(op, set, mode_of(r, kind), preference, cmd, &call->reply, &call->host, err);
@@ -97,8 +98,9 @@ static bool call_set(struct request *r, struct operation *op, struct replica_set
 
 // Makes the call only while some member of the set replies. It therefore waits for an election, but not for a shard
 // that is down.
-static bool call_if_answers(struct request *r, struct operation *op, struct replica_set *set, struct shard_call *call,
-                            const struct remote_command *cmd, struct error *err) {
+[[nodiscard]] static bool call_if_answers(struct request *r, struct operation *op, struct replica_set *set,
+                                          struct shard_call *call, const struct remote_command *cmd,
+                                          struct error *err) {
   struct remote_command sent = *cmd;
   sent.optional = true;
   for (bool again = false; replica_set_answers(op, set); again = true) {
@@ -267,8 +269,8 @@ bool shard_calls_ok(struct router *rt, const struct placement *p, const struct s
   return false;
 }
 
-static bool call_config_primary(struct operation *op, struct router *rt, const struct remote_command *cmd,
-                                bool idempotent, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_config_primary(struct operation *op, struct router *rt, const struct remote_command *cmd,
+                                              bool idempotent, const bson_t **reply, struct error *err) {
   const char *host;
   if (replica_set_call(op, rt->config, READ_PRIMARY, NULL, idempotent, cmd, reply, &host, err)) return true;
   call_error_for_client(err, NULL);

@@ -42,16 +42,17 @@ struct shard_call *shard_calls_new(struct arena *a, const struct target *targets
 // Returns true if all calls have succeeded. Otherwise sets err to a stale version error if there is one, or else to the
 // first error. It invalidates the cache for the other stale version errors, and leaves the returned one to the retry
 // loop.
-bool shard_calls_ok(struct router *rt, const struct placement *p, const struct shard_call *calls, size_t n,
-                    struct error *err);
+[[nodiscard]] bool shard_calls_ok(struct router *rt, const struct placement *p, const struct shard_call *calls,
+                                  size_t n, struct error *err);
 
 // Runs a command on the config servers' primary. If `idempotent` is true, the command is retried when its outcome is
 // unknown.
-bool config_call(struct operation *op, struct router *rt, const char *db, const bson_t *body, bool idempotent,
-                 const bson_t **reply, struct error *err);
+[[nodiscard]] bool config_call(struct operation *op, struct router *rt, const char *db, const bson_t *body,
+                               bool idempotent, const bson_t **reply, struct error *err);
 // Like config_call(), but for a client's command. Appends the reply's fields to `out`.
-bool config_forward(struct request *r, const char *db, const bson_t *body, bson_t *out, struct error *err);
-bool config_forward_write(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool config_forward(struct request *r, const char *db, const bson_t *body, bson_t *out,
+                                  struct error *err);
+[[nodiscard]] bool config_forward_write(struct request *r, bson_t *reply, struct error *err);
 
 // Translates an error for the client. A shard without a primary, a lost connection and a member that is shutting down
 // all become HostUnreachable (6), because a router itself is never "not primary".

@@ -8,9 +8,9 @@
 
 // Works like replica_set_call() for an idempotent command. If the call is for a client, it also repeats the command after a
 // retryable writeConcernError, and after the retryable errors that do not mean a lost member. May yield.
-bool shard_call_with_retries(struct operation *op, struct replica_set *set, enum read_mode mode,
-                             const bson_t *preference, const struct remote_command *cmd, const bson_t **reply,
-                             const char **host, struct error *err);
+[[nodiscard]] bool shard_call_with_retries(struct operation *op, struct replica_set *set, enum read_mode mode,
+                                           const bson_t *preference, const struct remote_command *cmd,
+                                           const bson_t **reply, const char **host, struct error *err);
 
 // Returns true if a client must get this retryable code without the label RetryableWriteError. Does not yield.
 bool retry_label_is_withheld(int32_t code);

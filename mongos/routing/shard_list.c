@@ -53,7 +53,8 @@ static struct list_reload join_reload(struct router *rt) {
   return *reload;
 }
 
-static bool fail_reload(struct arena *a, const struct router *rt, const struct list_reload *reload, struct error *err) {
+[[nodiscard]] static bool fail_reload(struct arena *a, const struct router *rt, const struct list_reload *reload,
+                                      struct error *err) {
   const char *set = replica_set_name(rt->config);
   if (hangs_on_member(rt, reload))
     (void)error_set(err, ERR_NetworkInterfaceExceededTimeLimit, "The request to a member of set %s timed out", set);

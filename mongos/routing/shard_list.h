@@ -22,8 +22,9 @@ bool shard_list_is_missing(const void *router);
 // Waits for the reload if the list is outdated and the operation serves a client. Fails with
 // FailedToSatisfyReadPreference (133) after one search. If the reload has reached a frozen or recovering config server,
 // it fails with error 202 after 30 seconds instead.
-bool shard_list_await(struct operation *op, struct router *rt, struct error *err);
+[[nodiscard]] bool shard_list_await(struct operation *op, struct router *rt, struct error *err);
 // Works like shard_registry_get(), but calls shard_list_await() first.
-struct replica_set *shard_list_look_up(struct operation *op, struct router *rt, const char *shard, struct error *err);
+[[nodiscard]] struct replica_set *shard_list_look_up(struct operation *op, struct router *rt, const char *shard,
+                                                     struct error *err);
 
 #endif

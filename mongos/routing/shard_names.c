@@ -17,7 +17,7 @@ static bool is_address_of(struct arena *a, const char *given, const struct shard
   return false;
 }
 
-static bool resolve(struct request *r, const char **name, struct error *err) {
+[[nodiscard]] static bool resolve(struct request *r, const char **name, struct error *err) {
   struct shard_type *shards;
   size_t n;
   const char *given = *name;
@@ -30,9 +30,10 @@ static bool resolve(struct request *r, const char **name, struct error *err) {
   return true;
 }
 
-static bool append_resolved(struct request *r, const bson_t *doc, const char *field, bson_t *out, struct error *err);
+[[nodiscard]] static bool append_resolved(struct request *r, const bson_t *doc, const char *field, bson_t *out,
+                                          struct error *err);
 
-static bool append_list(struct request *r, const bson_iter_t *array, bson_t *out, struct error *err) {
+[[nodiscard]] static bool append_list(struct request *r, const bson_iter_t *array, bson_t *out, struct error *err) {
   bson_t *list = arena_bson(r->op->arena);
   for (bson_iter_t it = iter_children(array); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {

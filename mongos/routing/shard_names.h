@@ -7,6 +7,6 @@
 // Replaces the value of the request's `field` by the name of the shard that it refers to. If the field is an array,
 // does so with the field `shard` of each element. A value that refers to no shard is left for the command to reject.
 // May yield, and fails only if the list of shards cannot be read.
-bool shard_name_resolve(struct request *r, const char *field, struct error *err);
+[[nodiscard]] bool shard_name_resolve(struct request *r, const char *field, struct error *err);
 
 #endif

@@ -93,8 +93,8 @@ static uint64_t time_of(const struct request *r) {
 
 // Checks that the database has not been dropped or moved since `time`. A shard detects these changes only for the
 // collections that it had, and no shard is asked if the database does not exist.
-static bool check_database(struct operation *op, struct router *rt, const struct placement *p, uint64_t time,
-                           struct error *err) {
+[[nodiscard]] static bool check_database(struct operation *op, struct router *rt, const struct placement *p,
+                                         uint64_t time, struct error *err) {
   if (p->kind == PLACE_CONFIG || (p->kind == PLACE_PRIMARY && p->db_version.timestamp <= time)) return true;
   const bson_t **rows;
   size_t n;
@@ -118,8 +118,8 @@ struct past_read {
   void *ctx;
 };
 
-static bool attempt_in_past(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                            struct error *err) {
+[[nodiscard]] static bool attempt_in_past(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                          struct error *err) {
   const struct past_read *j = ctx;
   struct placement then = *p;
   struct past_table table;

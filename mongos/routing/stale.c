@@ -58,8 +58,8 @@ bool stale_give_up(struct error *err, const char *what, const char *ns) {
                    what, ns, last.message);
 }
 
-static bool run_with_retries(struct operation *op, struct router *rt, const char *name, bool database, const char *what,
-                             bool create, routed_fn fn, void *ctx, struct error *err) {
+[[nodiscard]] static bool run_with_retries(struct operation *op, struct router *rt, const char *name, bool database,
+                                           const char *what, bool create, routed_fn fn, void *ctx, struct error *err) {
   for (int n = 0;; n++) {
     struct placement p;
     bool found =

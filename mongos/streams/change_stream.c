@@ -95,7 +95,8 @@ static void renew_places(struct change_stream *s) {
   s->places_read = 0;
 }
 
-static bool read_place(struct change_stream *s, const bson_t *token, struct stream_place *out, struct error *err) {
+[[nodiscard]] static bool read_place(struct change_stream *s, const bson_t *token, struct stream_place *out,
+                                     struct error *err) {
   struct stream_place p;
   if (s->places_read > (size_t)tunables.stream_token_bytes * s->n) renew_places(s);
   s->places_read += token->len;
@@ -104,7 +105,7 @@ static bool read_place(struct change_stream *s, const bson_t *token, struct stre
   return true;
 }
 
-static bool read_event_place(struct change_stream *s, struct feed *f, struct error *err) {
+[[nodiscard]] static bool read_event_place(struct change_stream *s, struct feed *f, struct error *err) {
   bson_t id;
   if (!f->stream->has) return true;
   if (!doc_doc(&f->stream->doc, "_id", &id))
@@ -113,7 +114,7 @@ static bool read_event_place(struct change_stream *s, struct feed *f, struct err
 }
 
 // Loads a reply's batch, and notes how far the shard has read its log.
-static bool load(struct change_stream *s, struct feed *f, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool load(struct change_stream *s, struct feed *f, const bson_t *reply, struct error *err) {
   bson_t cursor, token;
   if (!stream_load(f->stream, s->arena, reply, err) || !read_event_place(s, f, err)) return false;
   doc_doc(reply, "cursor", &cursor);
@@ -158,15 +159,16 @@ static void make_open_command(struct change_stream *s, const struct feed *f, boo
   append_read_fields(s, body);
 }
 
-static struct replica_set *set_of(struct operation *op, struct router *rt, const struct feed *f, struct error *err) {
+[[nodiscard]] static struct replica_set *set_of(struct operation *op, struct router *rt, const struct feed *f,
+                                                struct error *err) {
   if (is_config(f)) return rt->config;
   return f->removed != NULL ? f->removed : shard_registry_get(op, rt->shards, f->name, err);
 }
 
 // Opens the source's cursor on `set`. If `set` is NULL, fails without changing *err. If `reads` is set, it also fetches
 // a first batch, which may take long.
-static bool open_feed(struct operation *op, struct change_stream *s, struct feed *f, struct replica_set *set,
-                      bool reads, struct error *err) {
+[[nodiscard]] static bool open_feed(struct operation *op, struct change_stream *s, struct feed *f,
+                                    struct replica_set *set, bool reads, struct error *err) {
   if (set == NULL) return false;
   bson_t *body = arena_bson(op->arena);
   make_open_command(s, f, reads, body);
@@ -190,7 +192,8 @@ static struct replica_set *read_removed(struct feed *f, const struct removed_sha
 
 // Reopens a source at its last position. Invariant: the removed shards are read after the current ones, so that a shard
 // that is removed in between is not missed.
-static bool reopen_feed(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
+[[nodiscard]] static bool reopen_feed(struct operation *op, struct change_stream *s, struct feed *f,
+                                      struct error *err) {
   struct removed_shard *removed;
   struct error unknown = {0};
   size_t n;
@@ -255,7 +258,7 @@ static void tell_branch(struct operation *op, size_t i, void *ctx) {
   if (r->waits[i]) tell_reach(op, r->s, r->feeds[i], r->first->at.ts);
 }
 
-static bool get_more(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
+[[nodiscard]] static bool get_more(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
   int64_t left = s->until_ms - loop_now_ms(op->loop);
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT64(body, "getMore", f->stream->id);
@@ -320,7 +323,7 @@ static int64_t reopening_ms(const struct feed *f, const struct error *why) {
 
 // Handles a failed source. Returns false if the failure may be temporary, so that the next fetch reopens the source at
 // its last position. Otherwise returns true and sets err.
-static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, struct error *err) {
+[[nodiscard]] static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, struct error *err) {
   int64_t now = loop_now_ms(s->cursor->rt->loop);
   f->stream->id = 0;
   if (!f->away_since_ms) f->away_since_ms = now;
@@ -347,7 +350,8 @@ static bool is_removed(struct change_stream *s, const struct feed *f, const stru
 
 // Fetches from all sources that have no event or, if `first` is set, that have not reached its event. If any of them
 // has lost its cursor, this round only reopens those.
-static bool fetch(struct operation *op, struct change_stream *s, const struct feed *first, struct error *err) {
+[[nodiscard]] static bool fetch(struct operation *op, struct change_stream *s, const struct feed *first,
+                                struct error *err) {
   struct round r = {.s = s, .first = first, .feeds = arena_alloc(op->arena, s->n * sizeof *r.feeds)};
   bool opens = false;
   for (size_t i = 0; i < s->n; i++) {
@@ -400,7 +404,7 @@ static const struct feed *idle_shard(const struct operation *op, const struct ch
 }
 
 // Polls the sources until no idle shard holds back the next event, or until the getMore's time is up.
-static bool await_idle_shards(struct operation *op, struct change_stream *s, struct error *err) {
+[[nodiscard]] static bool await_idle_shards(struct operation *op, struct change_stream *s, struct error *err) {
   for (const struct feed *idle; loop_now_ms(op->loop) < s->until_ms && (idle = idle_shard(op, s)) != NULL;) {
     WAITING(op, idleShard, "a later log entry of the idle shard {on}", .on = idle->name);
     do {
@@ -411,7 +415,7 @@ static bool await_idle_shards(struct operation *op, struct change_stream *s, str
   return true;
 }
 
-static bool use_up(struct change_stream *s, struct error *err) {
+[[nodiscard]] static bool use_up(struct change_stream *s, struct error *err) {
   struct feed *f = s->used;
   s->used = NULL;
   if (f == NULL) return true;
@@ -442,9 +446,9 @@ static void follow_shards(struct change_stream *s, const struct feed *config) {
   }
 }
 
-static bool open_or_postpone(struct operation *op, struct change_stream *s, struct error *err);
+[[nodiscard]] static bool open_or_postpone(struct operation *op, struct change_stream *s, struct error *err);
 
-static bool next_event(struct operation *op, void *ctx, const bson_t **event, struct error *err) {
+[[nodiscard]] static bool next_event(struct operation *op, void *ctx, const bson_t **event, struct error *err) {
   struct change_stream *s = ctx;
   *event = NULL;
   while (s->is_postponed) {
@@ -485,7 +489,8 @@ static struct stream_place reached(const void *ctx) {
 
 // --- the cursor ---
 
-static bool next_document(struct operation *op, void *ctx, int64_t until_ms, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_document(struct operation *op, void *ctx, int64_t until_ms, const bson_t **doc,
+                                        struct error *err) {
   struct change_stream *s = ctx;
   s->until_ms = until_ms;
   return stream_output_next(op, s->output, doc, err) || stream_label_error(err, op->arena);
@@ -509,7 +514,7 @@ static void open_branch(struct operation *op, size_t i, void *ctx) {
 }
 
 // Adds a feed for the config servers, and for each shard that has been in the cluster since the stream's start time.
-static bool add_feeds(struct operation *op, struct change_stream *s, struct error *err) {
+[[nodiscard]] static bool add_feeds(struct operation *op, struct change_stream *s, struct error *err) {
   const struct stream_place *start = &s->spec.start;
   struct shard_type *shards;
   struct removed_shard *removed;
@@ -525,7 +530,7 @@ static bool add_feeds(struct operation *op, struct change_stream *s, struct erro
   return true;
 }
 
-static bool open_all(struct operation *op, struct change_stream *s, struct error *err) {
+[[nodiscard]] static bool open_all(struct operation *op, struct change_stream *s, struct error *err) {
   if (!add_feeds(op, s, err)) return false;
   struct round r = {.s = s, .feeds = s->feeds, .n = s->n, .ok = arena_zalloc(op->arena, s->n)};
   r.errors = arena_zalloc(op->arena, s->n * sizeof *r.errors);
@@ -551,7 +556,7 @@ static bool open_or_postpone(struct operation *op, struct change_stream *s, stru
   return op_check(op, err);
 }
 
-static bool set_up(struct change_stream *s, struct request *r, const bson_t *stages, struct error *err) {
+[[nodiscard]] static bool set_up(struct change_stream *s, struct request *r, const bson_t *stages, struct error *err) {
   struct router *rt = router_of(r);
   const struct event_source source = {.next = next_event, .reached = reached, .ctx = s};
   if (!stream_request_parse(r, s->arena, stages, &s->spec, err)) return false;

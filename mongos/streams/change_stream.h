@@ -16,6 +16,6 @@
 #include "common/service/requests/command.h"
 
 // Opens a change stream and appends its first batch to the reply. May yield.
-bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, struct error *err);
 
 #endif

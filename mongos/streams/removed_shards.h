@@ -16,8 +16,8 @@ struct removed_shard {
 
 // Lists the removed shards that may have events at or after `time`, in the order of their removal. The list lives in
 // the operation's arena.
-bool removed_shards_since(struct operation *op, struct router *rt, uint64_t time, struct removed_shard **out, size_t *n,
-                          struct error *err);
+[[nodiscard]] bool removed_shards_since(struct operation *op, struct router *rt, uint64_t time,
+                                        struct removed_shard **out, size_t *n, struct error *err);
 // Turns *err, the reason why a removed shard cannot be read, into ChangeStreamHistoryLost.
 void removed_shard_is_lost(const char *name, struct error *err);
 

@@ -5,10 +5,10 @@
 #include "common/service/streams/spec.h"
 
 // Like stream_spec_parse(), but rejects the options that only replica set members support.
-bool stream_request_parse(struct request *r, struct arena *a, const bson_t *stages, struct stream_spec *out,
-                          struct error *err);
+[[nodiscard]] bool stream_request_parse(struct request *r, struct arena *a, const bson_t *stages,
+                                        struct stream_spec *out, struct error *err);
 // Explains the change stream of the aggregate `command`, whose pipeline is `stages`.
-bool stream_request_explain(struct request *r, const bson_t *command, const bson_t *stages, bson_t *reply,
-                            struct error *err);
+[[nodiscard]] bool stream_request_explain(struct request *r, const bson_t *command, const bson_t *stages, bson_t *reply,
+                                          struct error *err);
 
 #endif

@@ -19,7 +19,7 @@ static void request_begins(struct request *r) {
   if (rt->watched) view_request_begins(r);
 }
 
-static bool admit(struct request *r, struct error *err) {
+[[nodiscard]] static bool admit(struct request *r, struct error *err) {
   return (!process_tracker->outage || outage_admit(process_tracker->outage, r, err)) &&
          (!process_tracker->errors || failed_operations_admit(process_tracker->errors, r, err)) &&
          testing_admit(r, err) && chaos_admit(r, err);

@@ -20,7 +20,7 @@ struct own_transaction *own_transaction_begin(struct request *r);
 
 // Commits the transaction and frees `o`. Appends any writeConcernError to `concern`. If it fails because a shard did not
 // reply, the client's retry finds the outcome. May yield.
-bool own_transaction_commit(struct own_transaction *o, bson_t *concern, struct error *err);
+[[nodiscard]] bool own_transaction_commit(struct own_transaction *o, bson_t *concern, struct error *err);
 // Aborts the transaction after the error `cause`, and frees `o`. May yield.
 void own_transaction_abort(struct own_transaction *o, const struct error *cause);
 

@@ -68,7 +68,8 @@ bson_t *transaction_body(const struct transaction *t, struct arena *a, bson_t *b
 // Checks that a statement may use a routing table whose placement dates from `placed_at`. Fails with MigrationConflict
 // if the placement is newer than the transaction. If the statement repeats all of the transaction's reads so far, the
 // caller passes the current cluster time as `restart_time`, and the check succeeds. Otherwise it passes 0.
-bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t restart_time, struct error *err);
+[[nodiscard]] bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t restart_time,
+                                         struct error *err);
 // Adds the fields that make `body` the transaction's next statement on a shard. The shard becomes a participant.
 void transaction_join(struct transaction *t, const char *shard, bson_t *body);
 // Counts a statement that the shard has acknowledged with ok: 1 (rule T6), and records whether the shard has written.
@@ -87,7 +88,7 @@ void transaction_add_recovered_writer(struct transaction *t, const char *shard);
 
 // Checks that the writes can be committed. Fails with OperationNotSupportedInTransaction if both the config servers and
 // a shard have written, because the config servers take no part in a two-phase commit.
-bool transaction_can_commit(struct transaction *t, struct error *err);
+[[nodiscard]] bool transaction_can_commit(struct transaction *t, struct error *err);
 size_t transaction_writers(const struct transaction *t); // Returns the number of participants that have written.
 // Appends lsid, txnNumber and autocommit, which every command of a transaction carries.
 void transaction_append_id(const struct transaction *t, bson_t *body);

@@ -11,7 +11,8 @@
 
 enum { ABORT_TIMEOUT_MS = 5000 };
 
-static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard, struct error *err) {
+[[nodiscard]] static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard,
+                                                struct error *err) {
   return !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_list_look_up(op, rt, shard, err);
 }
 

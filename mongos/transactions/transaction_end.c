@@ -33,7 +33,7 @@ enum {
   FIND_WRITERS_MS = 2000,
 };
 
-static bool run_abort(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_abort(struct request *r, bson_t *reply, struct error *err) {
   struct transaction *t = r->transaction;
   if (t->state == TRANSACTION_COMMITTED || t->state == TRANSACTION_COMMITTING) {
     return error_set(err, ERR_TransactionCommitted, "Transaction with { txnNumber: %" PRId64 " } has been committed.",
@@ -70,7 +70,7 @@ static void commit_reader(struct operation *op, size_t i, void *ctx) {
 }
 
 // Commits the read-only participants in parallel. If one of them fails, the writes must not be committed.
-static bool commit_readers(struct request *r, struct error *err) {
+[[nodiscard]] static bool commit_readers(struct request *r, struct error *err) {
   const struct transaction *t = r->transaction;
   struct reader_commits c = {.r = r, .errors = arena_zalloc(r->op->arena, (t->n + 1) * sizeof *c.errors)};
   if (t->n > 0) op_parallel(r->op, t->n, commit_reader, &c);
@@ -87,7 +87,8 @@ static bool commit_readers(struct request *r, struct error *err) {
 }
 
 // Sends a command to a shard, and copies the shard's reply into the client's.
-static bool call_and_forward(struct request *r, const char *shard, bson_t *body, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool call_and_forward(struct request *r, const char *shard, bson_t *body, bson_t *reply,
+                                           struct error *err) {
   const bson_t *shard_reply;
   concern_append_limit(body, operation_concern(r->op)->limit_ms);
   if (!transaction_call_shard(r->op, router_of(r), shard, body, 0, &shard_reply, err)) return false;
@@ -97,7 +98,7 @@ static bool call_and_forward(struct request *r, const char *shard, bson_t *body,
 }
 
 // Sends the commit to the first shard that has written, if there is one.
-static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
   const struct transaction *t = r->transaction;
   for (size_t i = 0; i < t->n; i++) {
     const struct participant *p = &t->participants[i];
@@ -114,8 +115,9 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
 // Repeats `send` until all participants have received the commit, so that an acknowledged transaction is visible on
 // every shard. After DELIVERY_TIMEOUT_MS, the commit is acknowledged in any case. Operations on a participant that is
 // still prepared then wait for the decision (rule T7). Fails with WriteConcernFailed if wtimeout expires first.
-static bool await_delivery(struct request *r, bool (*send)(struct request *r, bson_t *reply, struct error *err),
-                           bson_t *reply, struct error *err) {
+[[nodiscard]] static bool await_delivery(struct request *r,
+                                         bool (*send)(struct request *r, bson_t *reply, struct error *err),
+                                         bson_t *reply, struct error *err) {
   for (int64_t since = loop_now_ms(r->op->loop);;) {
     struct error ignored;
     bson_t *shard_reply = arena_bson(r->op->arena);
@@ -138,7 +140,7 @@ bool transaction_commit(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // Requests the delivery of the decision from each shard that is known to have committed. Only the coordinator has one.
-static bool deliver_recovered(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool deliver_recovered(struct request *r, bson_t *reply, struct error *err) {
   const struct transaction *t = r->transaction;
   bson_t *body = ARENA_BCON(r->op->arena, "coordinateCommitTransaction", BCON_INT32(1), "participants", "[", "]");
   transaction_append_id(t, body);
@@ -183,7 +185,7 @@ static void query_shard(struct operation *op, size_t i, void *ctx) {
 // Recovers the outcome without a recoveryToken. Some drivers keep no token if they know only one router, but that
 // router may have restarted. A shard that has committed reports success, and a shard with an open transaction aborts
 // it. A prepared participant cannot report the outcome, but its coordinator is among the queried shards.
-static bool query_all_shards(struct request *r, struct error *err) {
+[[nodiscard]] static bool query_all_shards(struct request *r, struct error *err) {
   struct outcome_search search = {.r = r};
   struct shard_type *shards;
   size_t n;
@@ -240,7 +242,7 @@ static void find_other_writers(struct request *r) {
 }
 
 // Finds the outcome of a transaction that this router has not run. Succeeds if the transaction has committed.
-static bool recover_outcome(struct request *r, struct error *err) {
+[[nodiscard]] static bool recover_outcome(struct request *r, struct error *err) {
   bson_t token;
   if (!doc_doc(r->body, "recoveryToken", &token)) return query_all_shards(r, err);
   const char *shard = doc_str(&token, "recoveryShardId", NULL);
@@ -259,7 +261,7 @@ bool transaction_commit_was_rejected(const struct error *err) {
   return transaction_is_undone(err->code) || err->code == ERR_TransactionTooOld || err->code == ERR_BSONObjectTooLarge;
 }
 
-static bool commit_or_recover(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool commit_or_recover(struct request *r, bson_t *reply, struct error *err) {
   struct transaction *t = r->transaction;
   if (t->state == TRANSACTION_COMMITTED) {
     operation_note_event(r->op, t->event_time);
@@ -300,7 +302,7 @@ static bool commit_or_recover(struct request *r, bson_t *reply, struct error *er
 }
 
 // Fails if maxTimeMS has ended the wait for the write concern, because a driver would retry after any other code.
-static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   if (!commit_or_recover(r, reply, err)) return false;
   return !doc_has(reply, "writeConcernError") || op_check(r->op, err) || err->code != ERR_MaxTimeMSExpired;
 }

@@ -153,7 +153,7 @@ void transactions_abort_pinned(struct transactions *all, uint64_t connection) {
 // --- starting and continuing ---
 
 // Checks that a transaction may use the request's read preference and database.
-static bool check_target(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_target(const struct request *r, struct error *err) {
   if (r->read_mode != READ_PRIMARY && !(r->command->flags & CMD_ENDS_TRANSACTION)) {
     rejections_note(r->op, REJECTION_TRANSACTION_READ_PREFERENCE);
     return error_set(err, ERR_InvalidOptions, "Read preference in a transaction must be primary");
@@ -178,7 +178,7 @@ static const bson_t *read_concern_of(const struct request *r) {
   return doc_doc(r->body, "readConcern", &given) ? doc_copy(r->op->arena, &given) : rt->defaults.read;
 }
 
-static bool begin(struct request *r, struct transaction *t, struct error *err) {
+[[nodiscard]] static bool begin(struct request *r, struct transaction *t, struct error *err) {
   if (t->number == r->txn_number) {
     return error_set(err, ERR_ConflictingOperationInProgress, "txnNumber %" PRId64 " for session %s already started",
                      t->number, doc_text(r->op->arena, &r->lsid_doc));
@@ -193,7 +193,7 @@ static bool begin(struct request *r, struct transaction *t, struct error *err) {
   return true;
 }
 
-static bool check_continuation(const struct request *r, const struct transaction *t, struct error *err) {
+[[nodiscard]] static bool check_continuation(const struct request *r, const struct transaction *t, struct error *err) {
   if (t->number != r->txn_number) {
     return error_set(err, ERR_NoSuchTransaction, "cannot continue txnId %" PRId64 " for session %s with txnId %" PRId64,
                      t->number, doc_text(r->op->arena, &r->lsid_doc), r->txn_number);
@@ -207,7 +207,7 @@ static bool check_continuation(const struct request *r, const struct transaction
                    t->number);
 }
 
-static bool start_or_continue(struct request *r, struct transaction *t, struct error *err) {
+[[nodiscard]] static bool start_or_continue(struct request *r, struct transaction *t, struct error *err) {
   if (r->txn_number < t->number) {
     return error_set(err, ERR_TransactionTooOld,
                      "txnNumber %" PRId64 " is less than last txnNumber %" PRId64 " seen in session %s", r->txn_number,
@@ -257,7 +257,7 @@ static bool attach_request(struct request *r, struct transaction *t) {
   return true;
 }
 
-static bool await_session(struct operation *op, struct transaction *t, struct error *err) {
+[[nodiscard]] static bool await_session(struct operation *op, struct transaction *t, struct error *err) {
   WAITING(op, session, "another command of the same session");
   return mutex_lock(op, &t->mutex, err);
 }

@@ -17,7 +17,7 @@ void router_transactions_free(struct transactions *all); // Accepts NULL.
 bool transactions_is_open_for(const struct request *r);
 // Finds or starts the request's transaction, and waits until no other command uses it. Removes the transaction's fields
 // from the request's body, because each call to a shard gets its own. On failure, the transaction is unchanged.
-bool transactions_enter(struct request *r, struct error *err);
+[[nodiscard]] bool transactions_enter(struct request *r, struct error *err);
 // Finishes a request. Appends recoveryToken and errorLabels, and aborts the transaction if the request has failed. It
 // sends the abort in the background.
 void transactions_leave(struct request *r, bson_t *reply, const struct error *err);
@@ -37,14 +37,15 @@ void transaction_set_state(struct router *rt, struct transaction *t, enum transa
 struct transaction_counts *transactions_counts(struct transactions *all);
 // Commits the request's transaction on its shards, and waits for them. After a failure, the commit may be retried
 // unless transaction_commit_was_rejected() returns true for the error.
-bool transaction_commit(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool transaction_commit(struct request *r, bson_t *reply, struct error *err);
 // Returns true if a shard's error proves that the transaction has not committed. After any other error, the transaction
 // may have committed, and the client retries the commit.
 bool transaction_commit_was_rejected(const struct error *err);
 // Sends a commit or an abort to a shard's primary and waits for the reply. Both are idempotent, because the shard
 // replies to a repeated request from its records. timeout_ms does not apply if call_is_for_client() is true.
-bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
-                            int64_t timeout_ms, const bson_t **reply, struct error *err);
+[[nodiscard]] bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard,
+                                          const bson_t *body, int64_t timeout_ms, const bson_t **reply,
+                                          struct error *err);
 // Aborts the transaction on its shards and waits for them.
 void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t);
 // Aborts the transaction on its shards in the background. A shard that misses the message aborts it when it expires.

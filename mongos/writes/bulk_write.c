@@ -18,7 +18,8 @@ static const bson_t *base_for(struct bulk *b, const struct bulk_op *op, const ch
 }
 
 // Runs the `n` operations from `from` on as one write. `late` collects the write concern errors.
-static bool run_batch(struct bulk *b, size_t from, size_t n, struct write_result *late, struct error *err) {
+[[nodiscard]] static bool run_batch(struct bulk *b, size_t from, size_t n, struct write_result *late,
+                                    struct error *err) {
   struct arena *a = b->r->op->arena;
   const struct bulk_op *first = &b->ops[from];
   const char *ns = b->ns[first->ns], *coll = strchr(ns, '.') + 1;
@@ -55,7 +56,7 @@ static bool run_batch(struct bulk *b, size_t from, size_t n, struct write_result
 }
 
 // Creates all databases first, so that an invalid one fails the command before anything is written.
-static bool make_databases(struct bulk *b, struct error *err) {
+[[nodiscard]] static bool make_databases(struct bulk *b, struct error *err) {
   for (size_t i = 0; i < b->n_ns; i++) {
     struct placement ignored;
     const char *db = namespace_database(b->r->op->arena, b->ns[i]);

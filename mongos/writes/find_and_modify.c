@@ -19,8 +19,8 @@ struct modify_job {
   struct attempts attempts;
 };
 
-static bool ask(const struct modify_job *j, const struct target *target, bson_t *body, const bson_t **reply,
-                struct error *err) {
+[[nodiscard]] static bool ask(const struct modify_job *j, const struct target *target, bson_t *body,
+                              const bson_t **reply, struct error *err) {
   struct shard_call call = {.target = *target, .body = body};
   moved_expect(j->r, body);
   shard_call_run(j->r, j->r->op, &call, CALL_WRITE);
@@ -52,8 +52,8 @@ static bool touched_something(const bson_t *reply) {
 
 // Asks all shards for their record of this statement. *reply is NULL if no shard has a record or, if the probe `waits` for
 // the write concern, a writeConcernError.
-static bool probe(const struct modify_job *j, const struct placement *p, bool waits, const bson_t **reply,
-                  struct error *err) {
+[[nodiscard]] static bool probe(const struct modify_job *j, const struct placement *p, bool waits, const bson_t **reply,
+                                struct error *err) {
   struct arena *a = j->r->op->arena;
   struct target *targets;
   size_t n = placement_all(a, p, &targets);
@@ -71,8 +71,8 @@ static bool probe(const struct modify_job *j, const struct placement *p, bool wa
   return true;
 }
 
-static bool upsert(const struct modify_job *j, const struct placement *p, const struct filter_spec *f,
-                   const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool upsert(const struct modify_job *j, const struct placement *p, const struct filter_spec *f,
+                                 const bson_t **reply, struct error *err) {
   bson_value_t update;
   bson_t array_filters;
   bool has = doc_doc(j->r->body, "arrayFilters", &array_filters);
@@ -92,8 +92,8 @@ static void reply_nothing(const struct modify_job *j) {
   bson_append_null(j->reply, "value", -1);
 }
 
-static bool one_attempt(const struct modify_job *j, const struct placement *p, const struct filter_spec *f,
-                        struct error *err) {
+[[nodiscard]] static bool one_attempt(const struct modify_job *j, const struct placement *p,
+                                      const struct filter_spec *f, struct error *err) {
   const bson_t *reply = NULL;
   if (j->r->has_txn_number && !probe(j, p, false, &reply, err)) return false;
   if (reply != NULL && two_phase_may_wait(j->r) && !probe(j, p, true, &reply, err)) return false;
@@ -123,7 +123,8 @@ static bool one_attempt(const struct modify_job *j, const struct placement *p, c
   return true;
 }
 
-static bool in_two_phases(struct modify_job *j, const struct placement *p, struct filter_spec *f, struct error *err) {
+[[nodiscard]] static bool in_two_phases(struct modify_job *j, const struct placement *p, struct filter_spec *f,
+                                        struct error *err) {
   struct arena *a = j->r->op->arena;
   f->command = j->command = two_phase_command(a, j->r->body, &j->query);
   if (!two_phase_check_filter(a, f, j->upsert, err)) return false;
@@ -135,13 +136,13 @@ static bool in_two_phases(struct modify_job *j, const struct placement *p, struc
 }
 
 // The shards cannot make this check, because they receive no write if no measurement matches.
-static bool check_time_series(const struct request *r, const struct placement *p, struct error *err) {
+[[nodiscard]] static bool check_time_series(const struct request *r, const struct placement *p, struct error *err) {
   return !placement_sharded(p) || !p->routing->collection.time_series ||
          time_series_check_find_and_modify(r->body, r->has_txn_number && !r->autocommit_given, err);
 }
 
-static bool modify_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
-                           struct error *err) {
+[[nodiscard]] static bool modify_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
+                                         struct error *err) {
   struct modify_job *j = ctx;
   struct filter_spec f = {.filter = &j->query, .options = j->r->body, .command = j->r->body, .op = j->r->op};
   struct target *targets;

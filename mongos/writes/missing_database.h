@@ -5,11 +5,11 @@
 #include "mongos/router.h"
 
 // Creates the database, but no collection, as such a write does on MongoDB. May yield.
-bool missing_database_create(struct request *r, const char *db, struct error *err);
+[[nodiscard]] bool missing_database_create(struct request *r, const char *db, struct error *err);
 
 // Fails with NamespaceNotFound if the request retries a write that was executed before the database was dropped. Every
 // shard then has its record (shardd/ddl/retry_records.h). If no shard replies, the request counts as a first attempt.
 // May yield.
-bool missing_database_check_retry(struct request *r, const char *db, struct error *err);
+[[nodiscard]] bool missing_database_check_retry(struct request *r, const char *db, struct error *err);
 
 #endif

@@ -42,7 +42,7 @@ static bson_t *insert_body(const struct arrival *x) {
   return body;
 }
 
-static bool insert_once(const struct arrival *x, const struct placement *p, struct error *err) {
+[[nodiscard]] static bool insert_once(const struct arrival *x, const struct placement *p, struct error *err) {
   struct arena *a = x->r->op->arena;
   struct shard_point at;
   struct chunk chunk;
@@ -68,7 +68,7 @@ static bool insert_once(const struct arrival *x, const struct placement *p, stru
 }
 
 // Inserts the document in the request's transaction, which has deleted it on its previous shard.
-static bool insert(struct arrival *x, struct error *err) {
+[[nodiscard]] static bool insert(struct arrival *x, struct error *err) {
   struct router *rt = router_of(x->r);
   for (int n = 0;; n++) {
     struct placement p;
@@ -96,8 +96,8 @@ static const bson_t *modify_answer(struct arena *a, const bson_t *reply) {
   return answer;
 }
 
-static bool take_over(struct request *r, const struct shard_call *call, const char *ns, int32_t stmt_id,
-                      struct error *err) {
+[[nodiscard]] static bool take_over(struct request *r, const struct shard_call *call, const char *ns, int32_t stmt_id,
+                                    struct error *err) {
   bson_t moved;
   struct arrival x = {.r = r, .ns = ns, .db = call->db, .stmt_id = stmt_id};
   if (!doc_doc(call->reply, "moved", &moved)) return true;
@@ -118,7 +118,7 @@ static bson_t *body_again(struct arena *a, const bson_t *sent) {
   return body;
 }
 
-static bool rest(struct operation *op, int n, struct error *err) {
+[[nodiscard]] static bool rest(struct operation *op, int n, struct error *err) {
   int doublings = n < PAUSE_DOUBLINGS ? n : PAUSE_DOUBLINGS;
   return op_sleep(op, 1 + (int64_t)(random_u64() % (2U << doublings)), err);
 }
@@ -132,8 +132,8 @@ static void add_concern(struct arena *a, struct shard_call *call, const bson_t *
 
 // Repeats the rejected call in an internal transaction. If it fails, either nothing was written or the outcome is
 // unknown.
-static bool run_in_transaction(struct request *r, const struct shard_call *refused, const char *ns, int32_t stmt_id,
-                               struct shard_call *out, struct error *err) {
+[[nodiscard]] static bool run_in_transaction(struct request *r, const struct shard_call *refused, const char *ns,
+                                             int32_t stmt_id, struct shard_call *out, struct error *err) {
   struct arena *a = r->op->arena;
   struct own_transaction *t = own_transaction_begin(r);
   *out = (struct shard_call){.target = refused->target,

@@ -221,8 +221,8 @@ static const bson_t *upsert_filter(struct arena *a, const struct shard_key *k, c
   return filter;
 }
 
-static const struct match *parse_filter(struct arena *a, const struct filter_spec *f, struct match_options *o,
-                                        struct error *err) {
+[[nodiscard]] static const struct match *parse_filter(struct arena *a, const struct filter_spec *f,
+                                                      struct match_options *o, struct error *err) {
   *o = (struct match_options){.budget = arena_zalloc(a, sizeof(struct budget))};
   // Yielding is safe, because the operation holds a reference to the routing table and the command owns the update.
   work_yields(f->op, o->budget, NULL, NULL);
@@ -231,8 +231,9 @@ static const struct match *parse_filter(struct arena *a, const struct filter_spe
   return match_parse(a, f->filter, o, err);
 }
 
-static struct update *parse_update(struct arena *a, const struct filter_spec *f, const bson_value_t *update,
-                                   const bson_t *array_filters, const struct match **match, struct error *err) {
+[[nodiscard]] static struct update *parse_update(struct arena *a, const struct filter_spec *f,
+                                                 const bson_value_t *update, const bson_t *array_filters,
+                                                 const struct match **match, struct error *err) {
   struct match_options o;
   *match = parse_filter(a, f, &o, err);
   if (*match == NULL) return NULL;

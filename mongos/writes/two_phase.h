@@ -38,7 +38,7 @@ void attempt_begin(struct attempts *x, const struct request *r);
 void attempt_append(const struct attempts *x, bool begins, bson_t *body);
 // If err says that a newer attempt has begun, pauses, begins the next attempt and returns true. Returns false if the
 // caller must report err.
-bool attempt_again(struct attempts *x, struct request *r, struct error *err);
+[[nodiscard]] bool attempt_again(struct attempts *x, struct request *r, struct error *err);
 
 // Returns true if the request has the write concern "majority", outside a transaction.
 bool two_phase_wants_majority(const struct request *r);
@@ -52,8 +52,8 @@ const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bs
 
 // Finds one matching document. It is the first in the order `sort`, or any if `sort` is NULL. The find uses the `let`
 // of f->command, and the collation and hint of f->options.
-bool two_phase_find(struct request *r, const struct placement *p, const struct filter_spec *f, const bson_t *sort,
-                    struct found_document *out, struct error *err);
+[[nodiscard]] bool two_phase_find(struct request *r, const struct placement *p, const struct filter_spec *f,
+                                  const bson_t *sort, struct found_document *out, struct error *err);
 // Returns the find command that two_phase_find() sends to the shards.
 const bson_t *two_phase_find_command(struct arena *a, const struct placement *p, const struct filter_spec *f,
                                      const bson_t *sort);
@@ -65,28 +65,28 @@ const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter);
 
 // Checks that the update in `field` of `holder` is valid. Call it if nothing has matched, because no shard then gets to
 // report the error.
-bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder, const char *field,
-                            struct error *err);
+[[nodiscard]] bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder,
+                                          const char *field, struct error *err);
 
 // Rejects $where, and $expr in an upsert. No shard can do that, because the first phase is a read, and neither phase sends
 // the client's filter together with `upsert`. May yield.
-bool two_phase_check_filter(struct arena *a, const struct filter_spec *f, bool upsert, struct error *err);
+[[nodiscard]] bool two_phase_check_filter(struct arena *a, const struct filter_spec *f, bool upsert, struct error *err);
 
 // The document that an upsert inserts, its filter {_id, shard key}, and the shard that owns it.
 struct upsert_document {
   const bson_t *doc, *filter;
   struct target target;
 };
-bool two_phase_upsert(struct arena *a, const struct placement *p, const struct filter_spec *f,
-                      const bson_value_t *update, const bson_t *array_filters, struct upsert_document *out,
-                      struct error *err);
+[[nodiscard]] bool two_phase_upsert(struct arena *a, const struct placement *p, const struct filter_spec *f,
+                                    const bson_value_t *update, const bson_t *array_filters,
+                                    struct upsert_document *out, struct error *err);
 
 // Returns true if the shard has replied from its record of an earlier execution of the same statement.
 bool reply_is_retried(const bson_t *reply);
 
 // Runs a statement of an update or delete command in two phases, and adds its result to *out. Returns false on failure,
 // which may be a stale version error.
-bool two_phase_write(struct request *r, const struct write_command *w, size_t op, const struct placement *p,
-                     struct write_result *out, struct error *err);
+[[nodiscard]] bool two_phase_write(struct request *r, const struct write_command *w, size_t op,
+                                   const struct placement *p, struct write_result *out, struct error *err);
 
 #endif

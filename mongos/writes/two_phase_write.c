@@ -51,8 +51,8 @@ static void make_sequence(const struct two_phase *t, const bson_t *statement, st
 }
 
 // Sends one statement to one shard. Returns false if the command has failed or the statement has a write error.
-static bool send_statement(const struct two_phase *t, const struct target *target, const bson_t *statement,
-                           const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool send_statement(const struct two_phase *t, const struct target *target,
+                                         const bson_t *statement, const bson_t **reply, struct error *err) {
   struct sequence sequence;
   make_sequence(t, statement, &sequence);
   struct shard_call call = {
@@ -72,7 +72,8 @@ static bool send_statement(const struct two_phase *t, const struct target *targe
 
 // Asks all shards for their record of this statement. *reply is NULL if no shard has a record or, if the probe `waits` for
 // the write concern, a writeConcernError.
-static bool probe(const struct two_phase *t, bool waits, const bson_t **reply, const char **shard, struct error *err) {
+[[nodiscard]] static bool probe(const struct two_phase *t, bool waits, const bson_t **reply, const char **shard,
+                                struct error *err) {
   struct arena *a = t->r->op->arena;
   struct target *targets;
   struct sequence sequence;
@@ -99,8 +100,8 @@ static bool probe(const struct two_phase *t, bool waits, const bson_t **reply, c
   return true;
 }
 
-static bool upsert(const struct two_phase *t, const struct filter_spec *f, const bson_t **reply, const char **shard,
-                   struct error *err) {
+[[nodiscard]] static bool upsert(const struct two_phase *t, const struct filter_spec *f, const bson_t **reply,
+                                 const char **shard, struct error *err) {
   bson_t array_filters;
   bool has = doc_doc(&t->q.statement, "arrayFilters", &array_filters);
   struct upsert_document u;
@@ -114,12 +115,13 @@ static bool upsert(const struct two_phase *t, const struct filter_spec *f, const
 }
 
 // A shard rejects every single update of a time series, but it receives none if no measurement matches.
-static bool check_time_series(const struct two_phase *t, struct error *err) {
+[[nodiscard]] static bool check_time_series(const struct two_phase *t, struct error *err) {
   if (t->w->kind != WRITE_UPDATE || t->p->routing->collection.time_series == NULL) return true;
   return time_series_check_update(&(struct time_series){0}, &t->q.filter, NULL, false, t->q.upsert, err);
 }
 
-static bool one_attempt(const struct two_phase *t, size_t op, struct write_result *out, struct error *err) {
+[[nodiscard]] static bool one_attempt(const struct two_phase *t, size_t op, struct write_result *out,
+                                      struct error *err) {
   struct request *r = t->r;
   struct filter_spec f = {.filter = &t->q.filter, .options = &t->q.statement, .command = t->base, .op = r->op};
   bson_t sort;

@@ -9,7 +9,7 @@ enum { STATEMENTS_MAX = MESSAGE_MAX_STATEMENTS };
 
 // Assigns the statement ids that identify retries. A statement's id is its position, unless the client, such as another
 // router, sends its own ids.
-static bool number_statements(struct request *r, struct write_command *w, struct error *err) {
+[[nodiscard]] static bool number_statements(struct request *r, struct write_command *w, struct error *err) {
   bson_t ids;
   uint64_t from = (uint64_t)doc_i64(r->body, "stmtId", 0);
   for (size_t i = 0; i < w->n; i++) w->statements[i].stmt_id = (int32_t)(from + i); // the client's id may wrap

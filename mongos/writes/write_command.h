@@ -56,11 +56,13 @@ struct write_result {
 };
 
 // Reads a client's command in either form (array or kind-1 section).
-bool write_command_parse(struct request *r, enum write_kind kind, struct write_command *out, struct error *err);
+[[nodiscard]] bool write_command_parse(struct request *r, enum write_kind kind, struct write_command *out,
+                                       struct error *err);
 
 // Routes and executes the statements. Returns false if the command has failed as a whole, in which case *out must not
 // be reported.
-bool write_execute(struct request *r, const struct write_command *w, struct write_result *out, struct error *err);
+[[nodiscard]] bool write_execute(struct request *r, const struct write_command *w, struct write_result *out,
+                                 struct error *err);
 
 // Returns true if the error fails the whole command, even if some statements were executed. The client of a retryable
 // write learns their outcome from its retry, and the client of a killed operation is not waiting for it.

@@ -6,7 +6,7 @@
 #include "mongos/writes/write_command.h"
 #include "mongos/routing/shard_call.h"
 
-static bool run_write(struct request *r, enum write_kind kind, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_write(struct request *r, enum write_kind kind, bson_t *reply, struct error *err) {
   struct write_command w;
   struct write_result result;
   if (!request_needs_collection(r, err)) return false;
@@ -17,18 +17,18 @@ static bool run_write(struct request *r, enum write_kind kind, bson_t *reply, st
   return true;
 }
 
-static bool run_insert(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_insert(struct request *r, bson_t *reply, struct error *err) {
   const char *series = r->coll ? buckets_owner(r->coll) : NULL;
   if (series && !database_is_on_config(r->db))
     return bucket_insert_run(r, router_of(r)->dispatcher, series, reply, err);
   return run_write(r, WRITE_INSERT, reply, err);
 }
 
-static bool run_update(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_update(struct request *r, bson_t *reply, struct error *err) {
   return run_write(r, WRITE_UPDATE, reply, err);
 }
 
-static bool run_delete(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_delete(struct request *r, bson_t *reply, struct error *err) {
   return run_write(r, WRITE_DELETE, reply, err);
 }
 

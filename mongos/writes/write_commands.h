@@ -4,7 +4,7 @@
 
 #include "mongos/router.h"
 
-bool run_find_and_modify(struct request *r, bson_t *reply, struct error *err);
-bool run_bulk_write(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_find_and_modify(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_bulk_write(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -41,7 +41,7 @@ static void await_list_for_broadcast(struct execution *x, const struct batch_rou
     (void)shard_list_await(x->r->op, router_of(x->r), &ignored);
 }
 
-static bool run_children(struct execution *x, const struct batch_round *round, struct error *err) {
+[[nodiscard]] static bool run_children(struct execution *x, const struct batch_round *round, struct error *err) {
   struct arena *a = x->r->op->arena;
   await_list_for_broadcast(x, round);
   struct shard_call *calls = arena_zalloc(a, round->n * sizeof *calls);
@@ -65,7 +65,7 @@ static bool run_children(struct execution *x, const struct batch_round *round, s
   return ok;
 }
 
-static bool run_alone(struct execution *x, size_t op, struct error *err) {
+[[nodiscard]] static bool run_alone(struct execution *x, size_t op, struct error *err) {
   struct error e = {0};
   if (two_phase_write(x->r, x->w, op, x->p, x->out, &e)) {
     batch_alone_done(x->batch, op, false);
@@ -162,7 +162,7 @@ static void count_round(const struct operation *op, const struct batch_round *ro
 }
 
 // Runs one round in the round's own arena. Sets *done if no statement remains.
-static bool run_round(struct execution *x, bool *done, struct error *err) {
+[[nodiscard]] static bool run_round(struct execution *x, bool *done, struct error *err) {
   struct router *rt = router_of(x->r);
   struct operation *op = x->r->op;
   struct placement p;
@@ -206,7 +206,7 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
   return ok;
 }
 
-static bool run_rounds(struct execution *x, struct error *err) {
+[[nodiscard]] static bool run_rounds(struct execution *x, struct error *err) {
   struct operation *op = x->r->op;
   struct arena *of_round __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct batch_patience patience = {0};

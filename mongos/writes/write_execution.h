@@ -42,9 +42,9 @@ void write_child_call(const struct execution *x, const struct batch_child *c, st
 // Processes a child's successful reply, in which individual statements may have failed.
 void write_digest_reply(struct execution *x, const struct batch_child *c, const bson_t *reply);
 // Processes a child's failed call. Returns false if the failure ends the whole command.
-bool write_digest_failure(struct execution *x, const struct batch_round *round, const struct batch_child *c,
-                          const struct shard_call *call, struct error *err);
+[[nodiscard]] bool write_digest_failure(struct execution *x, const struct batch_round *round,
+                                        const struct batch_child *c, const struct shard_call *call, struct error *err);
 // Implements batch_target_fn. `ctx` is the struct execution.
-bool write_route(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
+[[nodiscard]] bool write_route(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
 
 #endif

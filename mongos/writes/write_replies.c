@@ -42,7 +42,7 @@ static bson_value_t *errors_by_number(struct execution *x, const struct batch_ch
 }
 
 // Returns NULL if `found` is no error document, and otherwise fills and returns `e`.
-static const struct error *parse_error(struct execution *x, const bson_value_t *found, struct error *e) {
+[[nodiscard]] static const struct error *parse_error(struct execution *x, const bson_value_t *found, struct error *e) {
   if (found->value_type != BSON_TYPE_DOCUMENT) return NULL;
   int64_t index;
   // A batch can have 100,000 errors. Even an interrupted command must learn what the shard has done, so it continues.

@@ -48,8 +48,8 @@ static const bson_t *as_stored(struct write_targeter *t, const bson_t *doc) {
   return doc;
 }
 
-static bool target_insert(struct write_targeter *t, const struct write_statement *s, struct batch_targeting *out,
-                          struct error *err) {
+[[nodiscard]] static bool target_insert(struct write_targeter *t, const struct write_statement *s,
+                                        struct batch_targeting *out, struct error *err) {
   const struct shard_key *k = placement_key(t->p);
   struct shard_point at;
   struct chunk chunk;
@@ -70,7 +70,7 @@ static bool target_insert(struct write_targeter *t, const struct write_statement
 }
 
 // Rejects an invalid update on the router, so that the client gets one error instead of one from each shard.
-static bool check_update(struct arena *a, const struct write_query *q, struct error *err) {
+[[nodiscard]] static bool check_update(struct arena *a, const struct write_query *q, struct error *err) {
   if (q->update.value_type != BSON_TYPE_DOCUMENT) return true;
   const bson_t *doc = VALUE_DOC(&q->update);
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
@@ -132,8 +132,8 @@ static bool names_one_id(const struct write_query *q) {
   return bson_iter_init(&it, doc) && (!bson_iter_next(&it) || bson_iter_key(&it)[0] != '$');
 }
 
-static bool target_query(struct write_targeter *t, const struct write_query *q, struct batch_targeting *out,
-                         struct error *err) {
+[[nodiscard]] static bool target_query(struct write_targeter *t, const struct write_query *q,
+                                       struct batch_targeting *out, struct error *err) {
   struct filter_spec f = {.filter = &q->filter, .options = &q->statement, .command = t->w->base, .op = t->op};
   bool exact;
   if (!placement_targets(t->scratch, t->p, &f, &out->targets, &out->n, &exact, err)) return false;
@@ -152,7 +152,8 @@ static bool target_query(struct write_targeter *t, const struct write_query *q, 
   return true;
 }
 
-static bool target_statement(struct write_targeter *t, size_t op, struct batch_targeting *out, struct error *err) {
+[[nodiscard]] static bool target_statement(struct write_targeter *t, size_t op, struct batch_targeting *out,
+                                           struct error *err) {
   const struct write_statement *s = &t->w->statements[op];
   arena_reset(t->scratch);
   if (s->len > DOC_MAX_BYTES + 16 * 1024) {

@@ -15,7 +15,7 @@ struct write_targeter {
 };
 
 // Implements batch_target_fn. `ctx` is a struct write_targeter. A statement that needs two phases is marked as `alone`.
-bool write_target(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
+[[nodiscard]] bool write_target(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
 
 // The parts of an update or delete statement. The documents are views into the statement's bytes.
 struct write_query {
@@ -23,7 +23,7 @@ struct write_query {
   bson_value_t update; // only for an update; a document or an array
   bool multi, upsert, replacement;
 };
-bool write_query_parse(enum write_kind kind, const struct write_statement *s, struct write_query *out,
-                       struct error *err);
+[[nodiscard]] bool write_query_parse(enum write_kind kind, const struct write_statement *s, struct write_query *out,
+                                     struct error *err);
 
 #endif

@@ -8,8 +8,8 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/placement.h"
 
-static bool command(struct operation *op, void *daemon, const char *db, const bson_t *body, const bson_t **reply,
-                    struct error *err) {
+[[nodiscard]] static bool command(struct operation *op, void *daemon, const char *db, const bson_t *body,
+                                  const bson_t **reply, struct error *err) {
   struct router *rt = daemon;
   bson_t *answer = arena_bson(op->arena);
   *reply = answer;
@@ -17,14 +17,14 @@ static bool command(struct operation *op, void *daemon, const char *db, const bs
   return dispatch_local(rt->dispatcher, op, db, body, answer, err);
 }
 
-static bool shard_key(struct request *r, const char *ns, const bson_t **pattern, struct error *err) {
+[[nodiscard]] static bool shard_key(struct request *r, const char *ns, const bson_t **pattern, struct error *err) {
   struct placement p;
   if (!placement_get(r->op, router_of(r), ns, false, &p, err)) return false;
   *pattern = placement_sharded(&p) ? doc_copy(r->op->arena, placement_key(&p)->pattern) : NULL;
   return true;
 }
 
-static bool check_database(struct request *r, const char *db, struct error *err) {
+[[nodiscard]] static bool check_database(struct request *r, const char *db, struct error *err) {
   struct placement p;
   if (!placement_get_database(r->op, router_of(r), db, false, &p, err)) return false;
   if (p.kind != PLACE_NOWHERE) return true;

@@ -6,6 +6,7 @@
 #include "mongos/router.h"
 
 // Runs the request's pipeline, whose last stage is `w`. Appends an empty cursor.
-bool run_writing_pipeline(struct request *r, const struct writing_stage *w, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_writing_pipeline(struct request *r, const struct writing_stage *w, bson_t *reply,
+                                        struct error *err);
 
 #endif

@@ -38,7 +38,8 @@ static const bson_t *part_of(struct arena *a, const bson_t *doc, const char *nam
 }
 
 // Runs listCollections or listIndexes on a shard, and returns its entries by name. Returns NULL on failure.
-static struct map *list(struct operation *op, const struct check *c, size_t shard, bson_t *body, struct error *err) {
+[[nodiscard]] static struct map *list(struct operation *op, const struct check *c, size_t shard, bson_t *body,
+                                      struct error *err) {
   const bson_t *reply;
   BCON_APPEND(body, "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   if (!peer_call(op, c->sh, c->shards.names[shard], c->r->db, body, PEER_TIMEOUT_MS, true, &reply, err)) return NULL;
@@ -86,7 +87,7 @@ static bool look_for_key(void *ctx, const void *name, size_t len, void *spec) {
   return !t->has_key_index;
 }
 
-static bool check_key_index(struct operation *op, struct tracked *t, size_t shard, struct error *err) {
+[[nodiscard]] static bool check_key_index(struct operation *op, struct tracked *t, size_t shard, struct error *err) {
   struct check *c = t->check;
   bson_t *body = doc_of_str(t->arena, "listIndexes", t->name);
   t->indexes[shard] = list(op, c, shard, body, err);
@@ -113,7 +114,7 @@ static void check_options(struct tracked *t, const char *shard, const bson_t *op
                "}", "{", "shards", "[", BCON_UTF8(shard), "]", "options", BCON_DOCUMENT(options), "}", "]"));
 }
 
-static bool check_on_shard(struct operation *op, struct tracked *t, size_t i, struct error *err) {
+[[nodiscard]] static bool check_on_shard(struct operation *op, struct tracked *t, size_t i, struct error *err) {
   struct check *c = t->check;
   const char *shard = c->shards.names[i];
   const bson_t *local = map_removes(c->listed[i], t->name);
@@ -161,7 +162,7 @@ static bool check_index(void *ctx, const void *key, size_t len, void *spec) {
   return true;
 }
 
-static bool check_tracked(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool check_tracked(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct check *c = ctx;
   *more = c->at < c->n_tracked;
   if (!*more) return true;
@@ -196,7 +197,7 @@ static bool add_misplaced(void *ctx, const void *name, size_t len, void *local) 
   return true;
 }
 
-static bool check_database(struct operation *op, struct check *c, struct error *err) {
+[[nodiscard]] static bool check_database(struct operation *op, struct check *c, struct error *err) {
   if (!version_check_database(op, c->sh, c->r, c->r->db, err) || !ddl_all_shards(op, c->sh, &c->shards, err) ||
       !ddl_tracked_of(op, c->sh, c->r->db, &c->tracked, &c->n_tracked, err))
     return false;
@@ -228,7 +229,7 @@ static void keep_repeated(struct arena *a, struct check *c) {
   }
 }
 
-static bool pass(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool pass(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct check *c = ctx;
   c->findings = (struct bson_array){.bson = arena_bson(op->arena)};
   if (!ddl_lock_scope(op, c->sh->ddl_locks, (struct ddl_scope){.ns = c->r->db}, err)) return false;
@@ -240,7 +241,7 @@ static bool pass(struct operation *op, void *ctx, bool *more, struct error *err)
   return !*more || op_sleep(op, BETWEEN_MS, err);
 }
 
-static bool run_check(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_check(struct request *r, bson_t *reply, struct error *err) {
   struct check c = {.sh = shard_of(r), .r = r, .found = {.bson = arena_bson(r->op->arena)}};
   COORDINATED_WORK(r->op, "consistency check", r->db);
   return shard_require_identity(c.sh, err) && op_in_batches(r->op, pass, &c, err) &&

@@ -29,7 +29,7 @@ static void step(struct walk *w, const bson_t *range, const bson_t *max) {
   w->end = bound_key(w->scratch, max);
 }
 
-static bool check_chunk(void *ctx, const bson_t *chunk, struct error *err) {
+[[nodiscard]] static bool check_chunk(void *ctx, const bson_t *chunk, struct error *err) {
   struct walk *w = ctx;
   bson_t min, max;
   w->chunks++;
@@ -67,7 +67,7 @@ static void check_end(const struct walk *w, bool unsharded) {
                 BCON_NEW("key", BCON_DOCUMENT(w->key.pattern)));
 }
 
-static bool check_zone(void *ctx, const bson_t *zone, struct error *err) {
+[[nodiscard]] static bool check_zone(void *ctx, const bson_t *zone, struct error *err) {
   struct walk *w = ctx;
   bson_t min, max;
   if (!fits_key(w, zone, &min, &max)) {

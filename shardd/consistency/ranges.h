@@ -8,7 +8,7 @@
 
 // Checks the collection whose config.collections document is `row`. Adds the name of each shard with a chunk to
 // `owners`.
-bool ranges_check(struct operation *op, struct shard *sh, const bson_t *row, struct map *owners,
-                  struct bson_array *findings, struct error *err);
+[[nodiscard]] bool ranges_check(struct operation *op, struct shard *sh, const bson_t *row, struct map *owners,
+                                struct bson_array *findings, struct error *err);
 
 #endif

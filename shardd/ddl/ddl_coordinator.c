@@ -103,7 +103,7 @@ struct carrying {
   ddl_steps steps;
 };
 
-static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *err) {
   const struct carrying *c = ctx;
   struct error refused = {0};
   *more = !c->steps(op, c->sh, c->ns, c->doc, &refused, err);
@@ -126,7 +126,7 @@ bool ddl_carry_out(struct operation *op, struct shard *sh, const char *ns, const
   return ok;
 }
 
-static bool resume_one(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool resume_one(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err) {
   bson_t id;
   struct error refused = {0}; // ignored, because no request waits for the result
   if (!doc_doc(doc, "_id", &id)) return true;
@@ -143,7 +143,8 @@ static struct ddl_scope scope_of(const bson_t *doc) {
 }
 
 // The holders of different locks can find the same rename or dropDatabase, so they take turns under a further lock.
-static bool finish_one(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool finish_one(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                     struct error *err) {
   struct ddl_locks *l = sh->ddl_locks;
   const char *name = arena_printf(op->arena, "resumed/%s", ns);
   const bson_t *still;
@@ -248,7 +249,7 @@ static void resume_branch(struct operation *op, size_t i, void *ctx) {
 }
 
 // The operations resume in parallel, because some of them may have to wait for an unavailable shard.
-static bool resume_all(struct operation *op, struct shard *sh, struct error *err) {
+[[nodiscard]] static bool resume_all(struct operation *op, struct shard *sh, struct error *err) {
   struct resumption x = {.sh = sh};
   size_t n = local_find(&sh->node, op->arena, DDL_NS, arena_bson(op->arena), NULL, 0, &x.docs);
   if (n) op_parallel(op, n, resume_branch, &x);
@@ -373,7 +374,8 @@ bool ddl_call(struct operation *op, struct shard *sh, const struct shard_list *s
 }
 
 // Waits for an election, but fails soon if no member of the shard answers.
-static bool await_any_member(struct operation *op, struct shard *sh, const char *name, struct error *err) {
+[[nodiscard]] static bool await_any_member(struct operation *op, struct shard *sh, const char *name,
+                                           struct error *err) {
   int64_t end = loop_now_ms(op->loop) + ABSENT_MS;
   struct replica_set *set;
   WAITING(op, member, "a member of shard {on}", .on = name);
@@ -388,7 +390,7 @@ static bool await_any_member(struct operation *op, struct shard *sh, const char 
 
 // Waits until a majority of a shard has applied a no-op. MongoDB's coordinator writes on every participant, even on one
 // that stores nothing of the namespace.
-static bool await_majority(struct operation *op, struct shard *sh, const char *name, struct error *err) {
+[[nodiscard]] static bool await_majority(struct operation *op, struct shard *sh, const char *name, struct error *err) {
   bson_t *note = arena_bson(op->arena), failure;
   const bson_t *reply;
   BCON_APPEND(note, "appendOplogNote", BCON_INT32(1), "data", "{", "reason", "a DDL command needs a majority", "}",

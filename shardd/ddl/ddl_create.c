@@ -69,8 +69,8 @@ static void other_owners(struct arena *a, const struct shard *sh, const bson_t *
 
 // --- steps 4 to 6 ---
 
-static bool create_on_others(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                             const struct collection *c, struct error *err) {
+[[nodiscard]] static bool create_on_others(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                           const struct collection *c, struct error *err) {
   struct shard_list others;
   bson_t key;
   other_owners(op->arena, sh, doc, &others);
@@ -82,8 +82,8 @@ static bool create_on_others(struct operation *op, struct shard *sh, const char 
   return ddl_call(op, sh, &others, cmd, err) && retry_records_send(op, sh, ns, &others, err);
 }
 
-static bool tell_config(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                        const uint8_t uuid[16], struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                      const uint8_t uuid[16], struct error *err) {
   bson_t *cmd = arena_bson(op->arena), view;
   BSON_APPEND_UTF8(cmd, "_configsvrCommitCreateCollection", ns);
   doc_append_uuid(cmd, "uuid", uuid);
@@ -112,8 +112,8 @@ static void announce(struct operation *op, struct write *w, const char *ns, cons
 }
 
 // Performs step 6. `made` is the coordinator document if the collection has been sharded, and NULL otherwise.
-static bool end_section(struct operation *op, struct shard *sh, const char *ns, const char *owner, const bson_t *made,
-                        const uint8_t uuid[16], struct error *err) {
+[[nodiscard]] static bool end_section(struct operation *op, struct shard *sh, const char *ns, const char *owner,
+                                      const bson_t *made, const uint8_t uuid[16], struct error *err) {
   metadata_renew(op, sh->metadata, ns, "a collection was created");
   struct write *w = write_begin(op, sh->node.repl);
   bson_value_t section = value_str(ns), id;
@@ -128,8 +128,8 @@ static bool end_section(struct operation *op, struct shard *sh, const char *ns, 
 }
 
 // Undoes step 4 after the config server has rejected the commit, so that no shard owns a chunk.
-static bool take_back(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, const uint8_t uuid[16],
-                      struct error *err) {
+[[nodiscard]] static bool take_back(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                    const uint8_t uuid[16], struct error *err) {
   struct shard_list others;
   bson_t key;
   other_owners(op->arena, sh, doc, &others);
@@ -159,8 +159,8 @@ bool ddl_resume_create(struct operation *op, struct shard *sh, const char *ns, c
 // --- steps 1 to 3 ---
 
 // The zones of system.buckets.NAME take precedence for a time series. The commit gives them the series' own names.
-static bool read_zones(struct operation *op, struct shard *sh, const struct shard_collection *x,
-                       struct tag_type **zones, size_t *n, struct error *err) {
+[[nodiscard]] static bool read_zones(struct operation *op, struct shard *sh, const struct shard_collection *x,
+                                     struct tag_type **zones, size_t *n, struct error *err) {
   const struct collection *c = store_collection(sh->node.store, x->ns);
   bson_t view;
   const bson_t *series = c && doc_doc(c->options, "timeseries", &view) ? doc_copy(op->arena, &view) : x->time_series;
@@ -170,8 +170,8 @@ static bool read_zones(struct operation *op, struct shard *sh, const struct shar
   return *n > 0 || ddl_zones_of(op, sh, x->ns, zones, n, err);
 }
 
-static bool first_chunks(struct operation *op, struct shard *sh, struct shard_collection *x,
-                         struct initial_chunk **chunks, size_t *n, struct error *err) {
+[[nodiscard]] static bool first_chunks(struct operation *op, struct shard *sh, struct shard_collection *x,
+                                       struct initial_chunk **chunks, size_t *n, struct error *err) {
   struct arena *a = op->arena;
   struct initial_chunks_spec spec = {
       .key = &x->key, .empty = x->empty, .primary = sh->name, .presplit_hashed_zones = x->presplit_hashed_zones};
@@ -185,8 +185,8 @@ static bool first_chunks(struct operation *op, struct shard *sh, struct shard_co
   return initial_chunks(a, &spec, chunks, n, err);
 }
 
-static bool remember(struct operation *op, struct shard *sh, const struct shard_collection *x, const char *owner,
-                     const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool remember(struct operation *op, struct shard *sh, const struct shard_collection *x,
+                                   const char *owner, const bson_t *doc, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
   return local_put(&sh->node, w, DDL_NS, doc, err) &&
@@ -194,7 +194,8 @@ static bool remember(struct operation *op, struct shard *sh, const struct shard_
          write_commit(op, w, err);
 }
 
-static bool read_version(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err) {
+[[nodiscard]] static bool read_version(struct operation *op, struct shard *sh, struct shard_collection *x,
+                                       struct error *err) {
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, x->ns);
   struct routing *r = n && n->routing ? routing_ref(n->routing) : NULL; // step 6 has refreshed it, unless that failed
   if (!r && !metadata_load(op, sh->metadata, x->ns, &r, err)) return false;
@@ -204,8 +205,8 @@ static bool read_version(struct operation *op, struct shard *sh, struct shard_co
   return true;
 }
 
-static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_collection *x, const char *owner,
-                          struct error *err) {
+[[nodiscard]] static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_collection *x,
+                                        const char *owner, struct error *err) {
   struct initial_chunk *chunks;
   size_t n;
   if (!ddl_decide(op, sh, err) || !shard_collection_prepare(op, sh, x, err) ||
@@ -230,7 +231,8 @@ static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_c
 // have one that covers all keys, and it must not delete the documents that the shard is about to receive. A deletion
 // can wait a long time for readers of the old copy, so do not set `wait` while holding the DDL lock. Without `wait`, a
 // pending deletion makes the call fail with OrphanedRangeCleanUpFailed.
-static bool no_deletions(struct operation *op, struct shard *sh, const char *ns, bool wait, struct error *err) {
+[[nodiscard]] static bool no_deletions(struct operation *op, struct shard *sh, const char *ns, bool wait,
+                                       struct error *err) {
   struct shard_list all;
   bson_t *cmd = doc_of_str(op->arena, "cleanupOrphaned", ns);
   if (!wait) BSON_APPEND_BOOL(cmd, "justLook", true);
@@ -239,8 +241,8 @@ static bool no_deletions(struct operation *op, struct shard *sh, const char *ns,
 
 // Enters the critical section under the UUID of the existing collection, or under a new UUID if there is none. It tries
 // again if an insert has created the collection before the section could block it.
-static bool enter_section(struct operation *op, struct shard *sh, struct shard_collection *x, const char **owner,
-                          struct error *err) {
+[[nodiscard]] static bool enter_section(struct operation *op, struct shard *sh, struct shard_collection *x,
+                                        const char **owner, struct error *err) {
   for (;;) {
     const struct collection *c = store_collection(sh->node.store, x->ns);
     if (c)
@@ -257,8 +259,8 @@ static bool enter_section(struct operation *op, struct shard *sh, struct shard_c
 
 // Shards the collection, unless moveCollection has placed it on another shard. In that case, it only sets *elsewhere to
 // that shard's name. Otherwise *elsewhere stays NULL.
-static bool shard_it(struct operation *op, struct shard *sh, struct shard_collection *x, const char **elsewhere,
-                     struct error *err) {
+[[nodiscard]] static bool shard_it(struct operation *op, struct shard *sh, struct shard_collection *x,
+                                   const char **elsewhere, struct error *err) {
   struct routing *r;
   bool done = false;
   if (!metadata_load(op, sh->metadata, x->ns, &r, err)) return false;
@@ -276,7 +278,8 @@ static bool shard_it(struct operation *op, struct shard *sh, struct shard_collec
 
 // Delegates the operation to the shard that stores the collection, because the checks need its documents and indexes.
 // This shard keeps the DDL lock meanwhile.
-static bool ask_owner(struct request *r, const char *shard, struct shard_collection *x, struct error *err) {
+[[nodiscard]] static bool ask_owner(struct request *r, const char *shard, struct shard_collection *x,
+                                    struct error *err) {
   struct operation *op = r->op;
   const bson_t *reply;
   bson_t *cmd = arena_bson(op->arena), version;
@@ -296,7 +299,7 @@ static void reply_collection(const struct shard_collection *x, bson_t *reply) {
   chunk_version_append(reply, "collectionVersion", &x->version);
 }
 
-static bool moved_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool moved_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   struct shard_collection x;
   const char *elsewhere = NULL;
@@ -310,7 +313,7 @@ static bool moved_run(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool shard_moved_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool shard_moved_collection(struct request *r, bson_t *reply, struct error *err) {
   return request_needs_collection(r, err) && ddl_run(r, moved_run, reply, err);
 }
 
@@ -335,7 +338,7 @@ static bool own_field(const char *name) {
 
 // Finds out whether the name is taken by a collection that the node's own `create` must not touch. As on MongoDB, the
 // usual cases need no majority of the config servers.
-static bool check_taken(struct request *r, bool *taken, struct error *err) {
+[[nodiscard]] static bool check_taken(struct request *r, bool *taken, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!catalog_has_majority(r->op, sh->config)) {
     struct ns_metadata *n = metadata_ns(sh->metadata, r->ns);
@@ -353,7 +356,7 @@ static bool check_taken(struct request *r, bool *taken, struct error *err) {
 }
 
 // Creates an untracked collection, which exists only on this shard, by running the node's own `create`.
-static bool create_untracked(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_untracked(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   bool taken;
   if (!check_taken(r, &taken, err)) return false;
@@ -371,7 +374,7 @@ static bool create_untracked(struct request *r, bson_t *reply, struct error *err
 
 // --- the command ---
 
-static bool shard_entered(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool shard_entered(struct request *r, bson_t *reply, struct error *err) {
   struct shard_collection x;
   const char *elsewhere = NULL;
   if (!shard_collection_parse(r, &x, err) || !shard_it(r->op, shard_of(r), &x, &elsewhere, err) ||
@@ -381,7 +384,7 @@ static bool shard_entered(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool create_or_shard_now(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_or_shard_now(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   bson_t key;
   if (!ddl_enter(r->op, sh, r->ns, err)) return false;
@@ -392,7 +395,7 @@ static bool create_or_shard_now(struct request *r, bson_t *reply, struct error *
   return ok;
 }
 
-static bool create_or_shard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_or_shard(struct request *r, bson_t *reply, struct error *err) {
   while (!create_or_shard_now(r, reply, err)) {
     struct error ignored; // after a timeout or another error, the next attempt checks again
     if (err->code != ERR_OrphanedRangeCleanUpFailed) return false;
@@ -402,7 +405,7 @@ static bool create_or_shard(struct request *r, bson_t *reply, struct error *err)
   return true;
 }
 
-static bool create_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_collection(struct request *r, bson_t *reply, struct error *err) {
   return request_needs_collection(r, err) &&
          ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, create_or_shard, reply, err);
 }

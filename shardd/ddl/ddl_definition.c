@@ -32,7 +32,7 @@ static bool is_final(const struct error *err) {
 
 // Applies the change on this shard. A final error is returned as a successful reply with the field `refusal`, so that
 // it is stored like any other reply. Otherwise a delayed copy of the request could take effect after later commands.
-static bool change_here(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool change_here(struct request *r, bson_t *reply, struct error *err) {
   struct request inner;
   bson_t command, *refusal = arena_bson(r->op->arena);
   if (!request_required_doc(r, "command", &command, err) ||
@@ -48,7 +48,7 @@ static bool change_here(struct request *r, bson_t *reply, struct error *err) {
   return BSON_APPEND_DOCUMENT(reply, "refusal", refusal);
 }
 
-static bool participant(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool participant(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, change_here, reply, err);
 }
 
@@ -75,7 +75,7 @@ struct redefinition {
 
 // Selects the shards with chunks. collMod also goes to the primary shard, because listCollections reads the options
 // there.
-static bool find_shards(struct operation *op, struct redefinition *c, bool reload, struct error *err) {
+[[nodiscard]] static bool find_shards(struct operation *op, struct redefinition *c, bool reload, struct error *err) {
   struct shard_type *all;
   size_t n, chunks = 0;
   if (!shard_registry_all(op, c->sh->shards, reload, &all, &n, err)) return false;
@@ -91,7 +91,7 @@ static bool find_shards(struct operation *op, struct redefinition *c, bool reloa
 }
 
 // Sets c->routing, which the caller must release after a success, and c->shards if the collection is tracked.
-static bool locate(struct operation *op, struct redefinition *c, bool prefers_cache, struct error *err) {
+[[nodiscard]] static bool locate(struct operation *op, struct redefinition *c, bool prefers_cache, struct error *err) {
   const struct ns_metadata *cached = prefers_cache ? metadata_find_ns(c->sh->metadata, c->ns) : NULL;
   struct error ignored;
   if (cached && cached->routing && cached->routing->tracked) {
@@ -156,7 +156,7 @@ static void ask_one(struct operation *op, size_t i, void *change) {
   if (chunk_map_shard_count(c->routing->chunks, shard)) note_answer(a, c, shard, reply);
 }
 
-static bool run_round(struct operation *op, struct redefinition *c, bool is_first, struct error *err) {
+[[nodiscard]] static bool run_round(struct operation *op, struct redefinition *c, bool is_first, struct error *err) {
   if (!locate(op, c, is_first, err)) return false;
   c->error.code = 0;
   if (c->routing->tracked) op_parallel(op, c->shards.n, ask_one, c);
@@ -190,12 +190,12 @@ bool ddl_resume_definition(struct operation *op, struct shard *sh, const char *n
   return ddl_forget_answering(op, sh, doc, reply_of(op->arena, &c), err);
 }
 
-static bool discard_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                         struct error *refused, struct error *err) {
+[[nodiscard]] static bool discard_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                       struct error *refused, struct error *err) {
   return ddl_discard(op, sh, ns, DEFINITION_CHANGE, err);
 }
 
-static bool lead_entered(struct request *r, struct error *err) {
+[[nodiscard]] static bool lead_entered(struct request *r, struct error *err) {
   struct operation *op = r->op;
   struct redefinition c = {.sh = shard_of(r), .ns = r->ns};
   if (done_before(&c.sh->node, op->arena, r->body, arena_bson(op->arena))) return true;
@@ -218,7 +218,7 @@ static bool lead_entered(struct request *r, struct error *err) {
 
 // Takes the DDL lock without ddl_enter(), which would abort migrations. Applications request their existing indexes at
 // every start, and such a request must not abort a migration.
-static bool lead(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool lead(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!ddl_lock_scope(r->op, sh->ddl_locks, (struct ddl_scope){.ns = r->ns}, err)) return false;
   bool ok = ddl_finish_earlier(r->op, sh, r->ns, err) && lead_entered(r, err);
@@ -227,13 +227,13 @@ static bool lead(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool change_definition(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool change_definition(struct request *r, bson_t *reply, struct error *err) {
   return shard_require_identity(shard_of(r), err) && request_needs_collection(r, err) &&
          ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, lead, reply, err);
 }
 
 // A router may confirm existing indexes without a coordinator only if no earlier command can still change them (rule F2).
-static bool check_no_ddl(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_no_ddl(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!request_needs_collection(r, err) || !version_check_database(r->op, sh, r, r->db, err)) return false;
   if (!repl_in_office(sh->node.repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");

@@ -37,23 +37,23 @@
 
 // --- one collection ---
 
-static bool tell_config(struct operation *op, struct shard *sh, const char *ns, const uint8_t uuid[16],
-                        struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, struct shard *sh, const char *ns, const uint8_t uuid[16],
+                                      struct error *err) {
   bson_t *cmd = ARENA_BCON(op->arena, "_configsvrCommitDropCollection", BCON_UTF8(ns), "uuid", BCON_UUID(uuid));
   append_majority(cmd);
   return ddl_send_to_config(op, sh, cmd, NULL, err);
 }
 
-static bool drop_on_all(struct operation *op, struct shard *sh, const struct shard_list *all, const char *ns,
-                        const uint8_t uuid[16], struct error *err) {
+[[nodiscard]] static bool drop_on_all(struct operation *op, struct shard *sh, const struct shard_list *all,
+                                      const char *ns, const uint8_t uuid[16], struct error *err) {
   bson_t *cmd = ARENA_BCON(op->arena, "_shardsvrDropCollectionParticipant", BCON_UTF8(ns), "uuid", BCON_UUID(uuid),
                            "primary", BCON_UTF8(sh->name));
   append_majority(cmd);
   return ddl_call(op, sh, all, cmd, err);
 }
 
-static bool set_blocked(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, bool blocked,
-                        struct error *err) {
+[[nodiscard]] static bool set_blocked(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                      bool blocked, struct error *err) {
   uint8_t uuid[16];
   struct shard_list all;
   if (!doc_uuid(doc, "uuid", uuid)) return true;
@@ -61,14 +61,14 @@ static bool set_blocked(struct operation *op, struct shard *sh, const char *ns, 
          ddl_block(op, sh, &all, ns, ddl_owner(op->arena, DROP, uuid), blocked, err);
 }
 
-static bool block_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
-                       struct error *err) {
+[[nodiscard]] static bool block_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                     struct error *refused, struct error *err) {
   return set_blocked(op, sh, ns, doc, true, err);
 }
 
 // Performs steps 1 and 2.
-static bool prepare_drop(struct operation *op, struct shard *sh, const char *ns, const uint8_t uuid[16],
-                         struct error *err) {
+[[nodiscard]] static bool prepare_drop(struct operation *op, struct shard *sh, const char *ns, const uint8_t uuid[16],
+                                       struct error *err) {
   bson_t *doc = ddl_document(op->arena, ns, DROP);
   doc_append_uuid(doc, "uuid", uuid);
   BSON_APPEND_BOOL(doc, UNDECIDED, true);
@@ -76,8 +76,8 @@ static bool prepare_drop(struct operation *op, struct shard *sh, const char *ns,
 }
 
 // Performs steps 3 to 7. `doc` is the decided document.
-static bool commit_steps(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                         struct error *refused, struct error *err) {
+[[nodiscard]] static bool commit_steps(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                       struct error *refused, struct error *err) {
   INVARIANT(!doc_has(doc, UNDECIDED)); // rule F2
   uint8_t uuid[16];
   struct shard_list all;
@@ -102,8 +102,8 @@ bool ddl_resume_drop(struct operation *op, struct shard *sh, const char *ns, con
   return commit_steps(op, sh, ns, decided, refused, err);
 }
 
-static bool abandon_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                         struct error *refused, struct error *err) {
+[[nodiscard]] static bool abandon_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                       struct error *refused, struct error *err) {
   return ddl_finish_earlier(op, sh, ns, err);
 }
 
@@ -113,8 +113,8 @@ static void abandon_drops(struct operation *op, struct shard *sh, const char *ns
   (void)ddl_carry_out(op, sh, ns, NULL, abandon_step, &ignored);
 }
 
-static bool drop_tracked(struct operation *op, struct shard *sh, const struct routing *r, const struct request *of,
-                         struct error *err) {
+[[nodiscard]] static bool drop_tracked(struct operation *op, struct shard *sh, const struct routing *r,
+                                       const struct request *of, struct error *err) {
   const bson_t *stored = ddl_recorded(op->arena, sh, r->ns, DROP);
   if (stored && !doc_has(stored, UNDECIDED)) return ddl_carry_out(op, sh, r->ns, stored, ddl_resume_drop, err);
   if (!stored && !prepare_drop(op, sh, r->ns, r->collection.uuid, err)) return false;
@@ -137,12 +137,12 @@ static void log_start(struct operation *op, struct shard *sh, const struct routi
 }
 
 // The drop holds the namespace lock exclusively from here until its entry is applied, so later writes wait for it.
-static bool decide_untracked(struct operation *op, void *shard, struct error *err) {
+[[nodiscard]] static bool decide_untracked(struct operation *op, void *shard, struct error *err) {
   return ddl_decide(op, shard, err);
 }
 
-static bool drop_untracked(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
-                           struct error *err) {
+[[nodiscard]] static bool drop_untracked(struct operation *op, struct shard *sh, const char *ns,
+                                         const struct request *of, struct error *err) {
   struct ddl d = {.op = op,
                   .node = &sh->node,
                   .command = of ? of->body : NULL,
@@ -161,8 +161,8 @@ static bool drop_untracked(struct operation *op, struct shard *sh, const char *n
   return ddl_drop(&d, ns, NULL, &existed, &n_indexes, err);
 }
 
-static bool check_uuid(struct operation *op, struct shard *sh, const struct routing *r, const bson_t *command,
-                       struct error *err) {
+[[nodiscard]] static bool check_uuid(struct operation *op, struct shard *sh, const struct routing *r,
+                                     const bson_t *command, struct error *err) {
   const struct collection *c = store_collection(sh->node.store, r->ns);
   const uint8_t *local = c ? c->uuid : NULL;
   return expected_uuid_check(op->arena, sh->node.store, command, COLLECTION_UUID, r->ns,
@@ -171,8 +171,8 @@ static bool check_uuid(struct operation *op, struct shard *sh, const struct rout
 
 // Checks that all shards answer if the drop involves them. MongoDB involves them in every drop. If `of` is NULL,
 // dropDatabase has already checked them.
-static bool check_shards(struct operation *op, struct shard *sh, const struct routing *r, const struct request *of,
-                         struct error *err) {
+[[nodiscard]] static bool check_shards(struct operation *op, struct shard *sh, const struct routing *r,
+                                       const struct request *of, struct error *err) {
   struct shard_list all;
   if (!of || !(r->tracked || realistic_failures)) return true;
   return ddl_all_shards(op, sh, &all, err) && ddl_check_answers(op, sh, &all, err);
@@ -180,8 +180,8 @@ static bool check_shards(struct operation *op, struct shard *sh, const struct ro
 
 // Drops a tracked or untracked collection and its zones. A missing collection is not an error. `of` is the client's
 // request, which is recorded as done together with the drop. It is NULL if the drop is part of a dropDatabase.
-static bool drop_everywhere(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
-                            struct error *err) {
+[[nodiscard]] static bool drop_everywhere(struct operation *op, struct shard *sh, const char *ns,
+                                          const struct request *of, struct error *err) {
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
   bool ok = !of || check_uuid(op, sh, r, of->body, err);
@@ -196,13 +196,13 @@ static bool drop_everywhere(struct operation *op, struct shard *sh, const char *
   return ok;
 }
 
-static bool drop_entered(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_entered(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   return done_before(&sh->node, r->op->arena, r->body, reply) ||
          (version_check_database(r->op, sh, r, r->db, err) && drop_everywhere(r->op, sh, r->ns, r, err));
 }
 
-static bool drop_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const char *series = buckets_series_namespace(r->op->arena, r->ns);
   if (series && store_collection(sh->node.store, series))
@@ -213,13 +213,13 @@ static bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool drop_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_collection(struct request *r, bson_t *reply, struct error *err) {
   return request_needs_collection(r, err) && ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, drop_run, reply, err);
 }
 
 // --- a database ---
 
-static bool drop_tracked_of(struct operation *op, struct shard *sh, const char *db, struct error *err) {
+[[nodiscard]] static bool drop_tracked_of(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   const bson_t **docs;
   size_t n;
   if (!ddl_tracked_of(op, sh, db, &docs, &n, err)) return false;
@@ -230,8 +230,8 @@ static bool drop_tracked_of(struct operation *op, struct shard *sh, const char *
   return true;
 }
 
-static bool call_all(struct operation *op, struct shard *sh, const char *command, const char *db,
-                     const struct database_version *v, struct error *err) {
+[[nodiscard]] static bool call_all(struct operation *op, struct shard *sh, const char *command, const char *db,
+                                   const struct database_version *v, struct error *err) {
   struct shard_list all;
   bson_t *cmd = doc_of_str(op->arena, command, db);
   database_version_append(cmd, "dbVersion", v);
@@ -240,16 +240,17 @@ static bool call_all(struct operation *op, struct shard *sh, const char *command
 }
 
 // Sends the records of retryable writes to all shards, and adds a field with the name of each shard to `informed`.
-static bool spread_records(struct operation *op, struct shard *sh, const char *db, bson_t *informed,
-                           struct error *err) {
+[[nodiscard]] static bool spread_records(struct operation *op, struct shard *sh, const char *db, bson_t *informed,
+                                         struct error *err) {
   struct shard_list all;
   if (!ddl_all_shards(op, sh, &all, err)) return false;
   for (size_t i = 0; i < all.n; i++) BSON_APPEND_BOOL(informed, all.names[i], true);
   return retry_records_send(op, sh, db, &all, err);
 }
 
-static bool tell_config_of_database(struct operation *op, struct shard *sh, const char *db,
-                                    const struct database_version *v, const bson_t *informed, struct error *err) {
+[[nodiscard]] static bool tell_config_of_database(struct operation *op, struct shard *sh, const char *db,
+                                                  const struct database_version *v, const bson_t *informed,
+                                                  struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_configsvrCommitDropDatabase", db);
   database_version_append(cmd, "version", v);
   BSON_APPEND_DOCUMENT(cmd, "informed", informed);
@@ -259,8 +260,8 @@ static bool tell_config_of_database(struct operation *op, struct shard *sh, cons
 
 // Blocks requests for the database during the steps, because an insert could otherwise create a collection that the
 // drop misses. If a step fails, the database stays blocked until a retry succeeds.
-static bool drop_database_steps(struct operation *op, struct shard *sh, const char *db,
-                                const struct database_version *v, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool drop_database_steps(struct operation *op, struct shard *sh, const char *db,
+                                              const struct database_version *v, const bson_t *doc, struct error *err) {
   struct database_type now;
   bool exists;
   bson_t *informed = arena_bson(op->arena);
@@ -288,8 +289,8 @@ bool ddl_resume_drop_database(struct operation *op, struct shard *sh, const char
 }
 
 // Blocks the database and its tracked collections, and then records the decision.
-static bool decide_database(struct operation *op, struct shard *sh, const char *db, const bson_t *doc,
-                            struct error *err) {
+[[nodiscard]] static bool decide_database(struct operation *op, struct shard *sh, const char *db, const bson_t *doc,
+                                          struct error *err) {
   const bson_t **tracked;
   size_t n;
   if (!ddl_tracked_of(op, sh, db, &tracked, &n, err)) return false;
@@ -309,7 +310,7 @@ static bool decide_database(struct operation *op, struct shard *sh, const char *
   return false;
 }
 
-static bool drop_whole(struct request *r, struct error *err) {
+[[nodiscard]] static bool drop_whole(struct request *r, struct error *err) {
   struct operation *op = r->op;
   struct shard *sh = shard_of(r);
   const char *db = r->db;
@@ -332,7 +333,7 @@ static bool drop_whole(struct request *r, struct error *err) {
   return true;
 }
 
-static bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!ddl_enter(r->op, sh, r->db, err)) return false;
   bool ok = done_before(&sh->node, r->op->arena, r->body, reply) ||
@@ -341,7 +342,7 @@ static bool drop_database_run(struct request *r, bson_t *reply, struct error *er
   return ok;
 }
 
-static bool drop_database(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_database(struct request *r, bson_t *reply, struct error *err) {
   return ddl_coordinate(r, (struct ddl_scope){.ns = r->db}, drop_database_run, reply, err);
 }
 

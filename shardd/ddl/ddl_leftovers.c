@@ -35,7 +35,8 @@ static bool has_owner(struct arena *a, const bson_t *reply, const char *owner) {
 }
 
 // Sets *held if any shard has the owner's coordinator document. Fails if a shard does not reply.
-static bool ask_all(struct operation *op, struct shard *sh, const char *owner, bool *held, struct error *err) {
+[[nodiscard]] static bool ask_all(struct operation *op, struct shard *sh, const char *owner, bool *held,
+                                  struct error *err) {
   struct shard_list all;
   bson_t *find = ARENA_BCON(op->arena, "find", BCON_UTF8(strchr(DDL_NS, '.') + 1));
   BCON_APPEND(find, "readConcern", "{", "level", "majority", "}"); // a deposed primary's data may be outdated
@@ -52,7 +53,8 @@ static bool ask_all(struct operation *op, struct shard *sh, const char *owner, b
   return true;
 }
 
-static bool end_leftover(struct operation *op, struct shard *sh, const char *ns, const char *owner, struct error *err) {
+[[nodiscard]] static bool end_leftover(struct operation *op, struct shard *sh, const char *ns, const char *owner,
+                                       struct error *err) {
   struct ns_metadata *n = metadata_find_ns(sh->metadata, ns);
   bson_value_t id = value_str(ns);
   bool held;

@@ -51,7 +51,7 @@ void ddl_locks_free(struct ddl_locks *l) {
   free(l);
 }
 
-static bool is_stuck(const struct lock_request *x, struct error *err) {
+[[nodiscard]] static bool is_stuck(const struct lock_request *x, struct error *err) {
   if (!x->failure.code || loop_now_ms(x->op->loop) - x->failing_since_ms < STUCK_MS + failover_time_ms) return false;
   // A router would mistake the cause's own code for a failure of this member.
   error_set(err, ERR_FailedToSatisfyReadPreference,
@@ -61,8 +61,8 @@ static bool is_stuck(const struct lock_request *x, struct error *err) {
 }
 
 // Waits until no older request conflicts. The request keeps its place in the list, so no newer one can overtake it.
-static bool await_turn(struct operation *op, struct ddl_locks *l, const struct lock_request *request,
-                       struct error *err) {
+[[nodiscard]] static bool await_turn(struct operation *op, struct ddl_locks *l, const struct lock_request *request,
+                                     struct error *err) {
   WAITING(op, ddl, "a DDL operation on {on}", .on = request->scope.ns);
   for (;;) {
     struct lock_request *ahead = NULL;

@@ -24,7 +24,7 @@ void ddl_locks_free(struct ddl_locks *l); // No lock may be held. Accepts NULL.
 
 // Locks all names of the scope at once. It does not stop migrations. Fails if the operation ends, or with
 // FailedToSatisfyReadPreference if a conflicting holder is stuck.
-bool ddl_lock_scope(struct operation *op, struct ddl_locks *l, struct ddl_scope scope, struct error *err);
+[[nodiscard]] bool ddl_lock_scope(struct operation *op, struct ddl_locks *l, struct ddl_scope scope, struct error *err);
 // Releases the lock whose scope has this `ns`.
 void ddl_unlock_scope(struct ddl_locks *l, const char *ns);
 // Makes the requests that are waiting for a name of the scope fail with this error. scope.ns must not be NULL.
@@ -34,6 +34,6 @@ bool ddl_holds_lock(const struct ddl_locks *l, const struct operation *op);
 // Notes why the recorded steps of a lock's holder have failed. `why` is NULL if they have ended.
 void ddl_note_stuck(struct ddl_locks *l, const struct operation *holder, const struct error *why);
 // Returns true and sets err if those steps have been failing for longer than a failover takes.
-bool ddl_is_stuck(const struct ddl_locks *l, const struct operation *holder, struct error *err);
+[[nodiscard]] bool ddl_is_stuck(const struct ddl_locks *l, const struct operation *holder, struct error *err);
 
 #endif

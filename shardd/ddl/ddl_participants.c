@@ -16,7 +16,7 @@
 #include "shardd/metadata/critical_section.h"
 #include "shardd/migration/migrations.h"
 
-static bool need_namespace(const struct request *r, struct error *err) {
+[[nodiscard]] static bool need_namespace(const struct request *r, struct error *err) {
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   return shard_require_identity(shard_of(r), err) && namespace_valid(r->coll, err);
 }
@@ -25,7 +25,8 @@ static bool need_namespace(const struct request *r, struct error *err) {
 
 // Enters and stores the critical section. It first aborts a running migration, or waits for it if it is in its own
 // critical section. A migration that starts later waits for this section.
-static bool block(struct operation *op, struct shard *sh, const char *ns, const char *owner, struct error *err) {
+[[nodiscard]] static bool block(struct operation *op, struct shard *sh, const char *ns, const char *owner,
+                                struct error *err) {
   if (!migrations_hold(op, sh->migrations, ns, true, err)) return false;
   // Invariant: the refresh decides the migrations of an earlier primary while the config server still knows the
   // collection by the name in their coordinator documents.
@@ -40,7 +41,8 @@ static bool block(struct operation *op, struct shard *sh, const char *ns, const 
 
 // Refreshes the metadata before it leaves the critical section, so that waiting requests see the change. If the refresh
 // fails, the metadata stays unknown, and the next request refreshes it.
-static bool unblock(struct operation *op, struct shard *sh, const char *ns, const char *owner, struct error *err) {
+[[nodiscard]] static bool unblock(struct operation *op, struct shard *sh, const char *ns, const char *owner,
+                                  struct error *err) {
   bson_value_t id = value_str(ns);
   metadata_renew(op, sh->metadata, ns, "a change of the collection");
   if (!local_delete_now(op, &sh->node, SECTIONS_NS, &id, err)) return false;
@@ -48,7 +50,7 @@ static bool unblock(struct operation *op, struct shard *sh, const char *ns, cons
   return true;
 }
 
-static bool block_or_unblock(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool block_or_unblock(struct request *r, bson_t *reply, struct error *err) {
   const char *type, *owner;
   if (!need_namespace(r, err) || !request_required_str(r, "blockType", &type, err) ||
       !request_required_str(r, "reason", &owner, err))
@@ -60,7 +62,7 @@ static bool block_or_unblock(struct request *r, bson_t *reply, struct error *err
 
 // --- collections ---
 
-static bool create_here(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_here(struct request *r, bson_t *reply, struct error *err) {
   struct collection_plan plan;
   if (!need_namespace(r, err) || !collection_plan_parse(r->op->arena, r->coll, r->body, &plan, err)) return false;
   // A primary shard without chunks has current options but may have outdated indexes.
@@ -72,12 +74,12 @@ static bool create_here(struct request *r, bson_t *reply, struct error *err) {
 
 // Sends the records of retryable writes on `ns` to the database's primary shard, because that shard serves a namespace
 // once it has no tracked collection.
-static bool return_records(struct request *r, const char *ns, struct error *err) {
+[[nodiscard]] static bool return_records(struct request *r, const char *ns, struct error *err) {
   const char *primary = doc_str(r->body, "primary", NULL);
   return !primary || retry_records_send_to(r->op, shard_of(r), ns, primary, err);
 }
 
-static bool drop_here(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_here(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   uint8_t uuid[16];
   if (!need_namespace(r, err)) return false;
@@ -88,7 +90,7 @@ static bool drop_here(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // Enforces rule D2 of ddl_fence.h.
-static bool check_still_blocked(struct request *r, const char *ns, struct error *err) {
+[[nodiscard]] static bool check_still_blocked(struct request *r, const char *ns, struct error *err) {
   const char *owner;
   if (!request_required_str(r, "reason", &owner, err)) return false;
   bson_value_t id = value_str(ns);
@@ -99,7 +101,7 @@ static bool check_still_blocked(struct request *r, const char *ns, struct error 
   return blocked || error_set(err, ERR_Interrupted, "This rename no longer holds the critical section of %s", ns);
 }
 
-static bool rename_here(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool rename_here(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   struct ddl d = {.op = r->op, .node = &sh->node, .quiet = true};
   const char *to;
@@ -121,7 +123,7 @@ static bool rename_here(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // Enforces rule D2 of ddl_fence.h.
-static bool check_same_database(struct request *r, struct error *err) {
+[[nodiscard]] static bool check_same_database(struct request *r, struct error *err) {
   bson_t given;
   struct database_version dropped;
   struct database_type current;
@@ -135,7 +137,7 @@ static bool check_same_database(struct request *r, struct error *err) {
          error_set(err, ERR_Interrupted, "The database %s has already been dropped", r->coll);
 }
 
-static bool drop_database_here(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_database_here(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   // Only the primary shard stores untracked collections, so only it logs change events for their drops.
   struct ddl d = {
@@ -151,23 +153,23 @@ static bool drop_database_here(struct request *r, bson_t *reply, struct error *e
 
 // --- the commands ---
 
-static bool participant_block(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool participant_block(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, block_or_unblock, reply, err);
 }
 
-static bool create_participant(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_participant(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, create_here, reply, err);
 }
 
-static bool drop_participant(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_participant(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, drop_here, reply, err);
 }
 
-static bool rename_participant(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool rename_participant(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, rename_here, reply, err);
 }
 
-static bool drop_database_participant(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool drop_database_participant(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, drop_database_here, reply, err);
 }
 

@@ -35,7 +35,8 @@ struct found {
   const char *owner; // the shard that stores the collection, or would store it, if it is not sharded
 };
 
-static bool look_up(struct operation *op, struct shard *sh, const char *ns, struct found *out, struct error *err) {
+[[nodiscard]] static bool look_up(struct operation *op, struct shard *sh, const char *ns, struct found *out,
+                                  struct error *err) {
   struct routing *r;
   *out = (struct found){.is_view = store_view(sh->node.store, ns) != NULL};
   if (out->is_view) return true;
@@ -55,8 +56,8 @@ static bool look_up(struct operation *op, struct shard *sh, const char *ns, stru
   return true;
 }
 
-static bool check_names(const struct found *source, const struct found *target, const char *from, bool drop_target,
-                        struct error *err) {
+[[nodiscard]] static bool check_names(const struct found *source, const struct found *target, const char *from,
+                                      bool drop_target, struct error *err) {
   if (source->is_view)
     return error_set(err, ERR_CommandNotSupportedOnView, "Can't rename source collection `%s` because it is a view.",
                      from);
@@ -65,15 +66,15 @@ static bool check_names(const struct found *source, const struct found *target, 
   return !target->exists || drop_target || error_set(err, ERR_NamespaceExists, "target namespace exists");
 }
 
-static bool check_uuid(struct operation *op, struct shard *sh, const bson_t *command, const char *field, const char *ns,
-                       const struct found *found, struct error *err) {
+[[nodiscard]] static bool check_uuid(struct operation *op, struct shard *sh, const bson_t *command, const char *field,
+                                     const char *ns, const struct found *found, struct error *err) {
   return expected_uuid_check(op->arena, sh->node.store, command, field, ns, found->exists ? found->uuid : NULL, err);
 }
 
 // --- the steps ---
 
-static bool tell_config(struct operation *op, struct shard *sh, const char *from, const char *to,
-                        const uint8_t uuid[16], const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, struct shard *sh, const char *from, const char *to,
+                                      const uint8_t uuid[16], const bson_t *doc, struct error *err) {
   uint8_t target[16];
   bson_t *cmd = doc_of_int32(op->arena, "_configsvrCommitRenameCollection", 1);
   BSON_APPEND_UTF8(cmd, "from", from);
@@ -85,8 +86,8 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *from
   return ddl_send_to_config(op, sh, cmd, NULL, err);
 }
 
-static bool rename_on_all(struct operation *op, struct shard *sh, const struct shard_list *all, const char *from,
-                          const char *to, const uint8_t uuid[16], struct error *err) {
+[[nodiscard]] static bool rename_on_all(struct operation *op, struct shard *sh, const struct shard_list *all,
+                                        const char *from, const char *to, const uint8_t uuid[16], struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_shardsvrRenameCollectionParticipant", from);
   BSON_APPEND_UTF8(cmd, "to", to);
   doc_append_uuid(cmd, "uuid", uuid);
@@ -97,14 +98,14 @@ static bool rename_on_all(struct operation *op, struct shard *sh, const struct s
 }
 
 // The owners of the renamed collection now receive the retries of writes on the former target.
-static bool spread_records(struct operation *op, struct shard *sh, const struct shard_list *all, const char *to,
-                           struct error *err) {
+[[nodiscard]] static bool spread_records(struct operation *op, struct shard *sh, const struct shard_list *all,
+                                         const char *to, struct error *err) {
   struct found now;
   return look_up(op, sh, to, &now, err) && (!now.tracked || retry_records_send(op, sh, to, all, err));
 }
 
-static bool unblock(struct operation *op, struct shard *sh, const struct shard_list *all, const char *from,
-                    const char *to, const char *owner, struct error *err) {
+[[nodiscard]] static bool unblock(struct operation *op, struct shard *sh, const struct shard_list *all,
+                                  const char *from, const char *to, const char *owner, struct error *err) {
   ddl_joined_no_more(sh, from);
   ddl_joined_no_more(sh, to);
   return ddl_block(op, sh, all, to, owner, false, err) && ddl_block(op, sh, all, from, owner, false, err);
@@ -116,8 +117,8 @@ static bool is_decided(const bson_t *doc) {
 }
 
 // Has every shard compare its own collections of both names with the catalog. Sets *refused if one of them objects.
-static bool check_on_all(struct operation *op, struct shard *sh, const char *from, const bson_t *doc,
-                         const struct found *target, struct error *refused, struct error *err) {
+[[nodiscard]] static bool check_on_all(struct operation *op, struct shard *sh, const char *from, const bson_t *doc,
+                                       const struct found *target, struct error *refused, struct error *err) {
   struct shard_list all;
   bson_t *cmd = doc_of_str(op->arena, "_shardsvrCheckRename", from);
   bson_copy_to_excluding_noinit(doc, cmd, "_id", "clientOperationKey", NULL);
@@ -129,7 +130,7 @@ static bool check_on_all(struct operation *op, struct shard *sh, const char *fro
   return true;
 }
 
-static bool check_here(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_here(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const char *to;
   uint8_t uuid[16];
@@ -150,8 +151,8 @@ static bool check_here(struct request *r, bson_t *reply, struct error *err) {
 
 // Performs steps 3 and 4. Sets *refused if the rename must not happen. Otherwise it replaces *doc with the decided
 // document.
-static bool decide(struct operation *op, struct shard *sh, const char *from, const char *to, const uint8_t uuid[16],
-                   const bson_t **doc, struct error *refused, struct error *err) {
+[[nodiscard]] static bool decide(struct operation *op, struct shard *sh, const char *from, const char *to,
+                                 const uint8_t uuid[16], const bson_t **doc, struct error *refused, struct error *err) {
   struct found source, target;
   if (!look_up(op, sh, from, &source, err) || !look_up(op, sh, to, &target, err)) return false;
   source.exists = source.exists && !memcmp(source.uuid, uuid, sizeof source.uuid);
@@ -172,8 +173,8 @@ static bool decide(struct operation *op, struct shard *sh, const char *from, con
 }
 
 // Performs steps 2 to 8. If *refused is already set, an undecided rename is abandoned.
-static bool rename_steps(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                         struct error *refused, struct error *err) {
+[[nodiscard]] static bool rename_steps(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                       struct error *refused, struct error *err) {
   uint8_t uuid[16];
   const char *to = doc_str(doc, "to", NULL);
   struct shard_list all;
@@ -205,8 +206,8 @@ bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, c
 
 // Checks that this shard is the primary shard of both databases, because the collection's data stays where it is. The
 // result remains valid, because the caller holds the DDL locks of both namespaces.
-static bool check_databases(struct operation *op, struct shard *sh, const char *from, const char *to, bool sharded,
-                            struct error *err) {
+[[nodiscard]] static bool check_databases(struct operation *op, struct shard *sh, const char *from, const char *to,
+                                          bool sharded, struct error *err) {
   const char *a = namespace_database(op->arena, from), *b = namespace_database(op->arena, to);
   struct database_type t;
   bool exists;
@@ -225,7 +226,7 @@ static void log_rename(struct operation *op, struct shard *sh, const char *what,
 }
 
 // Only $out may rename or replace a time series collection.
-static bool check_kinds(struct request *r, const char *to, struct error *err) {
+[[nodiscard]] static bool check_kinds(struct request *r, const char *to, struct error *err) {
   struct store *s = shard_of(r)->node.store;
   if (doc_has(r->body, RENAME_CONDITION)) return true;
   return namespace_allows(s, r->ns, FEATURE_RENAME, err) &&
@@ -233,7 +234,7 @@ static bool check_kinds(struct request *r, const char *to, struct error *err) {
           error_set(err, ERR_NamespaceExists, "a time-series collection already exists with that name: %s", to));
 }
 
-static bool rename_entered(struct request *r, const char *to, struct error *err) {
+[[nodiscard]] static bool rename_entered(struct request *r, const char *to, struct error *err) {
   struct operation *op = r->op;
   struct shard *sh = shard_of(r);
   bool drop = doc_bool(r->body, "dropTarget", false);
@@ -261,7 +262,7 @@ static bool rename_entered(struct request *r, const char *to, struct error *err)
   return true;
 }
 
-static bool rename_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool rename_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const char *to = doc_str(r->body, "to", "");
   if (!ddl_enter_both(r->op, sh, r->ns, to, err)) return false;
@@ -270,7 +271,7 @@ static bool rename_run(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool rename_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool rename_collection(struct request *r, bson_t *reply, struct error *err) {
   const char *to;
   if (!request_needs_collection(r, err) || !request_required_str(r, "to", &to, err) || !namespace_valid(to, err))
     return false;

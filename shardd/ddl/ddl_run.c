@@ -74,7 +74,7 @@ static bool is_abandoned(const struct job *j) {
   return j->needs_waiter && !j->waiters;
 }
 
-static bool check_not_abandoned(const struct job *j, struct error *err) {
+[[nodiscard]] static bool check_not_abandoned(const struct job *j, struct error *err) {
   return !is_abandoned(j) ||
          error_set(err, ERR_Interrupted, "The DDL command was abandoned because its request has ended");
 }
@@ -113,8 +113,8 @@ bool ddl_continue_unattended(struct operation *op, struct shard *sh, struct erro
 // Stores the reply of a retryable command, unless it is already stored. Invariant: such a reply is in the log before
 // any request receives it. Most commands store it in the entry of their change, so this function serves the commands
 // that changed nothing and the requests that joined another client's job.
-static bool note_done(struct operation *op, struct shard *sh, const bson_t *body, const bson_t *reply,
-                      struct error *err) {
+[[nodiscard]] static bool note_done(struct operation *op, struct shard *sh, const bson_t *body, const bson_t *reply,
+                                    struct error *err) {
   uint8_t key[16];
   if (!done_key(body, key) || done_before(&sh->node, op->arena, body, arena_bson(op->arena))) return true;
   struct write *w = write_begin(op, sh->node.repl);
@@ -147,7 +147,7 @@ static const char *noun_of(const struct job *j) {
 }
 
 // On MongoDB, a change of indexes or options and the creation of an unsharded collection need no config primary.
-static bool await_config_servers(struct operation *op, const struct job *j, struct error *err) {
+[[nodiscard]] static bool await_config_servers(struct operation *op, const struct job *j, struct error *err) {
   bool is_exempt =
       changes_definition(j) || (!strcmp(j->command->name, "_shardsvrCreateCollection") && !creates_sharded(j->body));
   return is_exempt || !j->sh->config || frozen_await_config(op, j->sh->node.remotes, j->sh->config, true, err);
@@ -240,7 +240,7 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
 }
 
 // Fails if the job is stuck, so that a client does not wait indefinitely for an unavailable shard.
-static bool wait_for(struct operation *op, struct job *j, bool is_own, struct error *err) {
+[[nodiscard]] static bool wait_for(struct operation *op, struct job *j, bool is_own, struct error *err) {
   WAITING(op, ddl, "a DDL operation on {on}", .on = arena_strdup(op->arena, j->scope.ns ? j->scope.ns : j->db));
   if (is_own) {
     waiting.kind = WAITS_work;
@@ -257,7 +257,7 @@ static bool wait_for(struct operation *op, struct job *j, bool is_own, struct er
 }
 
 // Waits for the overlapping jobs whose clients may already have a reply (rule F2), except for one that the request joins.
-static bool await_unattended(struct request *r, struct ddl_scope scope, struct error *err) {
+[[nodiscard]] static bool await_unattended(struct request *r, struct ddl_scope scope, struct error *err) {
   for (;;) {
     struct job *j = shard_of(r)->ddl_jobs->first, *joinable = find_joinable(r);
     while (j && (j->waiters || j == joinable || !ddl_scopes_overlap(j->scope, scope))) j = j->next;
@@ -269,7 +269,7 @@ static bool await_unattended(struct request *r, struct ddl_scope scope, struct e
   }
 }
 
-static bool attend(struct operation *op, struct job *j, struct error *err) {
+[[nodiscard]] static bool attend(struct operation *op, struct job *j, struct error *err) {
   j->waiters++;
   bool ended = wait_for(op, j, true, err);
   j->waiters--;
@@ -278,7 +278,8 @@ static bool attend(struct operation *op, struct job *j, struct error *err) {
   return ended;
 }
 
-static bool join_or_start(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool join_or_start(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply,
+                                        struct error *err) {
   struct job *j = find_joinable(r);
   if (!j) j = start(r, scope, fn);
   j->refs++;

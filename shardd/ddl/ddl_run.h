@@ -26,9 +26,10 @@ typedef bool (*ddl_job_fn)(struct request *r, bson_t *reply, struct error *err);
 
 // Runs a coordinator under rule F2, and waits for the result. fn gets its own request, and it starts after this member has
 // recovered the work of earlier primaries.
-bool ddl_coordinate(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply, struct error *err);
+[[nodiscard]] bool ddl_coordinate(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply,
+                                  struct error *err);
 // Runs a participant's step in the same way. The step is never abandoned, because its coordinator will ask again.
-bool ddl_run(struct request *r, ddl_job_fn fn, bson_t *reply, struct error *err);
+[[nodiscard]] bool ddl_run(struct request *r, ddl_job_fn fn, bson_t *reply, struct error *err);
 
 // The following functions do not yield.
 
@@ -45,12 +46,12 @@ bool ddl_needs_majorities(const struct operation *op, const struct shard *sh);
 
 // Keeps the operation from being killed if its job is abandoned. Call it before work that needs a cleanup. Fails if the
 // operation has already been killed. The operation need not belong to a job.
-bool ddl_protect(struct operation *op, struct shard *sh, struct error *err);
+[[nodiscard]] bool ddl_protect(struct operation *op, struct shard *sh, struct error *err);
 // Permits the job's irreversible steps, and protects it. Fails with Interrupted if the job is abandoned. The job must
 // hold its DDL lock, and keep it until the change is complete.
-bool ddl_decide(struct operation *op, struct shard *sh, struct error *err);
+[[nodiscard]] bool ddl_decide(struct operation *op, struct shard *sh, struct error *err);
 // Lets a job that copies documents continue without a request, as on MongoDB. Fails if the job is already abandoned.
-bool ddl_continue_unattended(struct operation *op, struct shard *sh, struct error *err);
+[[nodiscard]] bool ddl_continue_unattended(struct operation *op, struct shard *sh, struct error *err);
 
 // Prevents new commands from joining the running jobs in the database of `ns`. Call it just before an effect becomes
 // visible, because an identical command that arrives afterwards refers to the new state.

@@ -10,8 +10,8 @@ static bool is_internal(const bson_t *body) {
 }
 
 // Sends to the config servers if `shard` is NULL.
-static bool send_stamped(struct operation *op, struct shard *sh, const char *shard, const char *db, const bson_t *body,
-                         const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool send_stamped(struct operation *op, struct shard *sh, const char *shard, const char *db,
+                                       const bson_t *body, const bson_t **reply, struct error *err) {
   if (!repl_in_office(sh->node.repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
   struct fenced_request request = {.receiver = shard ? shard : "config"};
   bson_t *stamped = bson_copy(body);

@@ -6,9 +6,9 @@
 
 #include "shardd/shard.h"
 
-bool ddl_send_to_shard(struct operation *op, struct shard *sh, const char *shard, const char *db, const bson_t *body,
-                       const bson_t **reply, struct error *err);
-bool ddl_send_to_config(struct operation *op, struct shard *sh, const bson_t *body, const bson_t **reply,
-                        struct error *err);
+[[nodiscard]] bool ddl_send_to_shard(struct operation *op, struct shard *sh, const char *shard, const char *db,
+                                     const bson_t *body, const bson_t **reply, struct error *err);
+[[nodiscard]] bool ddl_send_to_config(struct operation *op, struct shard *sh, const bson_t *body, const bson_t **reply,
+                                      struct error *err);
 
 #endif

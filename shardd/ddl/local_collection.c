@@ -68,8 +68,8 @@ static bool has_stale_options(const struct collection *c, const struct collectio
 
 // Replaces outdated options, and drops outdated indexes if `indexes` is set. dropIndexes and collMod go to the shards
 // that have chunks, so a shard that had none at that time still has the old definition.
-static bool drop_what_is_stale(struct operation *op, struct shard *sh, const struct collection_plan *plan, bool indexes,
-                               struct error *err) {
+[[nodiscard]] static bool drop_what_is_stale(struct operation *op, struct shard *sh, const struct collection_plan *plan,
+                                             bool indexes, struct error *err) {
   struct ddl d = {.op = op, .node = &sh->node, .quiet = true};
   bool concerned;
   const struct collection *before = store_collection_by_uuid(sh->node.store, plan->uuid);

@@ -45,7 +45,8 @@ static const bson_t *id_key(struct arena *a, bson_type_t type) {
 
 // --- step 1 ---
 
-static bool tell_config(struct operation *op, const struct move *m, const struct collection *c, struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, const struct move *m, const struct collection *c,
+                                      struct error *err) {
   struct arena *a = op->arena;
   bson_t *cmd = arena_bson(a), version, series;
   const bson_t *reply;
@@ -72,14 +73,14 @@ static bool tell_config(struct operation *op, const struct move *m, const struct
   return true;
 }
 
-static bool find_owner(struct operation *op, struct move *m, struct error *err);
+[[nodiscard]] static bool find_owner(struct operation *op, struct move *m, struct error *err);
 
-static bool track_entered(struct operation *op, struct move *m, struct error *err) {
+[[nodiscard]] static bool track_entered(struct operation *op, struct move *m, struct error *err) {
   return find_owner(op, m, err) && // again, now under the DDL lock
          (m->tracked || tell_config(op, m, store_collection(m->sh->node.store, m->ns), err));
 }
 
-static bool track(struct operation *op, struct move *m, struct error *err) {
+[[nodiscard]] static bool track(struct operation *op, struct move *m, struct error *err) {
   if (m->at_once) return track_entered(op, m, err);
   if (!ddl_enter(op, m->sh, m->ns, err)) return false;
   bool ok = track_entered(op, m, err);
@@ -89,7 +90,7 @@ static bool track(struct operation *op, struct move *m, struct error *err) {
 
 // --- step 2 ---
 
-static bool ask_owner(struct operation *op, const struct move *m, struct error *err) {
+[[nodiscard]] static bool ask_owner(struct operation *op, const struct move *m, struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_shardsvrMoveRange", m->ns);
   BSON_APPEND_UTF8(cmd, "toShard", m->to);
   BSON_APPEND_DOCUMENT(cmd, "min", id_key(op->arena, BSON_TYPE_MINKEY));
@@ -104,7 +105,8 @@ static bool ask_owner(struct operation *op, const struct move *m, struct error *
 
 // --- Running the steps ---
 
-static bool find_owner_in(struct operation *op, struct move *m, const struct routing *r, struct error *err) {
+[[nodiscard]] static bool find_owner_in(struct operation *op, struct move *m, const struct routing *r,
+                                        struct error *err) {
   const struct collection *c = store_collection(m->sh->node.store, m->ns);
   m->from = m->sh->name;
   m->tracked = r->tracked;
@@ -144,7 +146,7 @@ static bool is_worth_waiting(struct operation *op, struct move *m, const struct 
   return !m->away_since_ms || now - m->away_since_ms < AWAY_MS;
 }
 
-static bool move_step(struct operation *op, void *move, bool *more, struct error *err) {
+[[nodiscard]] static bool move_step(struct operation *op, void *move, bool *more, struct error *err) {
   struct move *m = move;
   if (!find_owner(op, m, err)) return false;
   bool there = !strcmp(m->from, m->to); // an attempt whose reply was lost may have moved it
@@ -172,7 +174,7 @@ bool collection_move_at_once(struct operation *op, struct request *r, const char
   return op_in_batches(op, move_step, &m, err);
 }
 
-static bool check_target(struct operation *op, struct shard *sh, const char *to, struct error *err) {
+[[nodiscard]] static bool check_target(struct operation *op, struct shard *sh, const char *to, struct error *err) {
   struct shard_list all;
   if (!ddl_all_shards(op, sh, &all, err)) return false;
   if (all.n < 2)
@@ -181,7 +183,7 @@ static bool check_target(struct operation *op, struct shard *sh, const char *to,
   return ddl_check_target(op, sh, to, err);
 }
 
-static bool move_collection_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool move_collection_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   struct move *m = arena_alloc(r->op->arena, sizeof *m), **at = &sh->migrations->ordered;
   *m = (struct move){.r = r, .sh = sh, .ns = r->coll, .to = doc_str(r->body, "toShard", ""), .next = *at};
@@ -194,7 +196,7 @@ static bool move_collection_run(struct request *r, bson_t *reply, struct error *
   return ok;
 }
 
-static bool move_collection(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool move_collection(struct request *r, bson_t *reply, struct error *err) {
   const char *to;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   return namespace_valid(r->coll, err) && request_required_str(r, "toShard", &to, err) &&
@@ -204,7 +206,7 @@ static bool move_collection(struct request *r, bson_t *reply, struct error *err)
 // --- abortMoveCollection ---
 
 // Aborts the collection's migration on its donor, or waits for the migration if it is in its critical section.
-static bool interrupt_move(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool interrupt_move(struct request *r, bson_t *reply, struct error *err) {
   struct migrations *all = shard_of(r)->migrations;
   if (!request_needs_collection(r, err) || !migrations_hold(r->op, all, r->ns, true, err)) return false;
   migrations_release(all, r->ns);
@@ -217,7 +219,7 @@ static bool is_aborting(const struct shard *sh, const char *ns) {
   return m != NULL;
 }
 
-static bool none_to_abort(struct request *r, struct error *err) {
+[[nodiscard]] static bool none_to_abort(struct request *r, struct error *err) {
   struct routing *routing;
   if (!metadata_load(r->op, shard_of(r)->metadata, r->ns, &routing, err)) return false;
   error_set(err, routing->tracked ? ERR_NoSuchReshardCollection : ERR_NamespaceNotFound,
@@ -226,7 +228,7 @@ static bool none_to_abort(struct request *r, struct error *err) {
   return false;
 }
 
-static bool abort_move(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool abort_move(struct request *r, bson_t *reply, struct error *err) {
   struct move x = {.sh = shard_of(r), .ns = r->ns};
   bson_t *cmd = arena_bson(r->op->arena);
   if (!shard_require_identity(x.sh, err) || !request_needs_collection(r, err) ||

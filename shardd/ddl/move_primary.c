@@ -65,7 +65,8 @@ static struct names list_collections(struct arena *a, struct shard *sh, const ch
 
 // --- steps 1 and 2 ---
 
-static bool hand_over_one(struct operation *op, const struct move_primary *m, const char *ns, struct error *err) {
+[[nodiscard]] static bool hand_over_one(struct operation *op, const struct move_primary *m, const char *ns,
+                                        struct error *err) {
   struct shard *sh = m->sh;
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
@@ -76,7 +77,7 @@ static bool hand_over_one(struct operation *op, const struct move_primary *m, co
          err->code == ERR_NamespaceNotFound; // dropped or sharded meanwhile
 }
 
-static bool hand_over(struct operation *op, const struct move_primary *m, struct error *err) {
+[[nodiscard]] static bool hand_over(struct operation *op, const struct move_primary *m, struct error *err) {
   struct names l = list_collections(op->arena, m->sh, m->db);
   for (size_t i = 0; i < l.n; i++)
     if (!store_view(m->sh->node.store, l.ns[i]) && !hand_over_one(op, m, l.ns[i], err)) return false;
@@ -90,7 +91,7 @@ static bool is_one_of(const bson_t *const *docs, size_t n, const char *ns) {
 }
 
 // Moves the collections that are still untracked. The database is blocked, so no further ones can be created.
-static bool hand_over_rest(struct operation *op, const struct move_primary *m, struct error *err) {
+[[nodiscard]] static bool hand_over_rest(struct operation *op, const struct move_primary *m, struct error *err) {
   const bson_t **tracked;
   size_t n;
   if (!ddl_tracked_of(op, m->sh, m->db, &tracked, &n, err)) return false;
@@ -105,7 +106,7 @@ static bool hand_over_rest(struct operation *op, const struct move_primary *m, s
 
 // --- steps 3 to 6 ---
 
-static bool tell_new_primary(struct operation *op, const struct move_primary *m, struct error *err) {
+[[nodiscard]] static bool tell_new_primary(struct operation *op, const struct move_primary *m, struct error *err) {
   struct names l = list_collections(op->arena, m->sh, m->db);
   for (size_t i = 0; i < l.n; i++) {
     const struct collection *c = ddl_namespace(m->sh->node.store, l.ns[i]);
@@ -126,7 +127,8 @@ static const bson_t *make_document(struct arena *a, const struct move_primary *m
   return doc;
 }
 
-static bool tell_config(struct operation *op, struct shard *sh, const char *db, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, struct shard *sh, const char *db, const bson_t *doc,
+                                      struct error *err) {
   bson_t *cmd = arena_bson(op->arena), version;
   if (!doc_doc(doc, "dbVersion", &version)) return true;
   BSON_APPEND_UTF8(cmd, "_configsvrCommitMovePrimary", db);
@@ -137,7 +139,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *db, 
 }
 
 // Drops the database's views, which the new primary shard has by now.
-static bool drop_views(struct operation *op, struct shard *sh, const char *db, struct error *err) {
+[[nodiscard]] static bool drop_views(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   struct names l = list_collections(op->arena, sh, db);
   for (size_t i = 0; i < l.n; i++) {
     const struct collection *view = store_view(sh->node.store, l.ns[i]);
@@ -168,7 +170,8 @@ bool move_primary_settle(struct operation *op, struct shard *sh, const char *db,
 
 static void log_step(const struct move_primary *m, const char *what, const struct error *e);
 
-static bool go_forward(struct operation *op, const struct move_primary *m, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool go_forward(struct operation *op, const struct move_primary *m, const bson_t *doc,
+                                     struct error *err) {
   if (!ddl_remember(op, m->sh, doc, err) || !fail_point_pause(op, FAIL_hangBeforeMovePrimaryCommit, err) ||
       !ddl_carry_out(op, m->sh, m->db, doc, ddl_resume_move_primary, err))
     return false;
@@ -180,8 +183,8 @@ static bool go_forward(struct operation *op, const struct move_primary *m, const
 
 // Performs steps 2 to 6 while the database is blocked. Clears *done if a temporary error has prevented a move in step
 // 2.
-static bool switch_blocked(struct operation *op, const struct move_primary *m, const struct database_version *v,
-                           bool *done, struct error *err) {
+[[nodiscard]] static bool switch_blocked(struct operation *op, const struct move_primary *m,
+                                         const struct database_version *v, bool *done, struct error *err) {
   if (!ddl_turn_away(op, m->sh, m->db, err)) return false;
   *done = hand_over_rest(op, m, err);
   if (!*done) return collection_move_passes(err);
@@ -189,7 +192,8 @@ static bool switch_blocked(struct operation *op, const struct move_primary *m, c
          cache_forget_database(op, m->sh, m->db, err) && go_forward(op, m, make_document(op->arena, m, v), err);
 }
 
-static bool switch_entered(struct operation *op, const struct move_primary *m, bool *done, struct error *err) {
+[[nodiscard]] static bool switch_entered(struct operation *op, const struct move_primary *m, bool *done,
+                                         struct error *err) {
   struct shard *sh = m->sh;
   struct database_type t;
   bool exists;
@@ -204,7 +208,7 @@ static bool switch_entered(struct operation *op, const struct move_primary *m, b
   return ok;
 }
 
-static bool move_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool move_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   const struct move_primary *m = ctx;
   bool done = false;
   if (!hand_over(op, m, err) || !ddl_enter(op, m->sh, m->db, err)) return false;
@@ -230,7 +234,7 @@ static void untrack_all(struct operation *op, const struct move_primary *m) {
     if (map_gets(m->untracked, l.ns[i])) untrack_after_move(op, m->sh, l.ns[i]);
 }
 
-static bool move_primary_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool move_primary_run(struct request *r, bson_t *reply, struct error *err) {
   struct move_primary m = {.r = r, .sh = shard_of(r), .db = r->coll, .to = doc_str(r->body, "to", "")};
   if (!version_check_database(r->op, m.sh, r, m.db, err)) return false;
   if (!strcmp(m.to, m.sh->name)) return true;
@@ -249,7 +253,7 @@ static bool move_primary_run(struct request *r, bson_t *reply, struct error *err
   return ok;
 }
 
-static bool move_primary(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool move_primary(struct request *r, bson_t *reply, struct error *err) {
   const char *to;
   if (!r->coll || strchr(r->coll, '.')) return error_set(err, ERR_InvalidNamespace, "Invalid database name");
   return request_required_str(r, "to", &to, err) &&

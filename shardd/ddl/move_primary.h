@@ -6,6 +6,6 @@
 
 // Completes a movePrimary whose outcome this shard does not know. This shard's primary must call it before it reads the
 // database's primary shard from the config server. Fails if the config server is unavailable.
-bool move_primary_settle(struct operation *op, struct shard *sh, const char *db, struct error *err);
+[[nodiscard]] bool move_primary_settle(struct operation *op, struct shard *sh, const char *db, struct error *err);
 
 #endif

@@ -21,7 +21,8 @@ struct sending {
   struct session_scan *scan;
 };
 
-static bool deliver(struct operation *op, const struct sending *x, const bson_t *records, struct error *err) {
+[[nodiscard]] static bool deliver(struct operation *op, const struct sending *x, const bson_t *records,
+                                  struct error *err) {
   const bson_t *reply;
   bson_t *cmd = doc_of_int32(op->arena, "_shardsvrStoreRetryRecords", 1);
   BSON_APPEND_ARRAY(cmd, "records", records);
@@ -30,7 +31,7 @@ static bool deliver(struct operation *op, const struct sending *x, const bson_t 
   return remote_call(op, x->sh->node.remotes, x->host, &call, &reply, err);
 }
 
-static bool send_batch(struct operation *op, void *sending, bool *more, struct error *err) {
+[[nodiscard]] static bool send_batch(struct operation *op, void *sending, bool *more, struct error *err) {
   struct sending *x = sending;
   bson_t *records = arena_bson(op->arena);
   do {
@@ -42,8 +43,8 @@ static bool send_batch(struct operation *op, void *sending, bool *more, struct e
 
 // Another replica set can take the name of a removed shard, so a recipient is identified by its topologyTime too. If a
 // shard is unknown, the selection gets no recipients, and all records are sent.
-static bool identify_recipients(struct operation *op, struct shard *sh, const struct shard_list *to,
-                                struct name_selection *selection, struct error *err) {
+[[nodiscard]] static bool identify_recipients(struct operation *op, struct shard *sh, const struct shard_list *to,
+                                              struct name_selection *selection, struct error *err) {
   struct shard_type *all;
   size_t n;
   if (!shard_registry_follow(op, sh->shards, err) || !shard_registry_all(op, sh->shards, false, &all, &n, err))
@@ -60,8 +61,8 @@ static bool identify_recipients(struct operation *op, struct shard *sh, const st
   return true;
 }
 
-static bool send_selection(struct operation *op, struct shard *sh, struct name_selection selection,
-                           const struct shard_list *to, struct error *err) {
+[[nodiscard]] static bool send_selection(struct operation *op, struct shard *sh, struct name_selection selection,
+                                         const struct shard_list *to, struct error *err) {
   struct shard_list others = {.names = arena_alloc(op->arena, (to->n + 1) * sizeof *others.names)};
   for (size_t i = 0; i < to->n; i++)
     if (strcmp(to->names[i], sh->name) != 0) others.names[others.n++] = to->names[i];
@@ -89,7 +90,7 @@ bool retry_records_send_to(struct operation *op, struct shard *sh, const char *n
   return retry_records_send(op, sh, name, &(struct shard_list){.names = &to, .n = 1}, err);
 }
 
-static bool send_to_new_shard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool send_to_new_shard(struct request *r, bson_t *reply, struct error *err) {
   struct sending x = {.sh = shard_of(r), .name = ""};
   if (!shard_require_identity(x.sh, err) || !request_required_str(r, "host", &x.host, err)) return false;
   x.scan = session_scan_names(r->op->arena, x.sh->node.store, &(struct name_selection){.name = x.name});
@@ -127,7 +128,7 @@ static void add_if_new(struct write *w, struct store *s, struct arena *a, bool a
     change_session(write_changes(w), id.lsid, id.txn, (int32_t)id.stmt, &answer, NULL, NULL);
 }
 
-static bool store_records(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = &shard_of(r)->node;
   bson_t records;
   if (!shard_require_identity(shard_of(r), err)) return false;
@@ -150,7 +151,7 @@ static bool store_records(struct request *r, bson_t *reply, struct error *err) {
 
 // --- a retry on a database that no longer exists ---
 
-static bool newest_txn_number(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool newest_txn_number(struct request *r, bson_t *reply, struct error *err) {
   uint8_t lsid[16];
   if (!doc_uuid(r->body, "session", lsid)) return error_set(err, ERR_NoSuchKey, "Missing required field 'session'");
   BSON_APPEND_INT64(reply, "number", store_session_txn_number(shard_of(r)->node.store, lsid));

@@ -27,12 +27,14 @@
 
 // Sends the records of a namespace or a database (session_scan_names()) to the listed shards other than this one.
 // It contacts no shard if there are no new records. It is idempotent.
-bool retry_records_send(struct operation *op, struct shard *sh, const char *name, const struct shard_list *to,
-                        struct error *err);
-bool retry_records_send_to(struct operation *op, struct shard *sh, const char *name, const char *to, struct error *err);
+[[nodiscard]] bool retry_records_send(struct operation *op, struct shard *sh, const char *name,
+                                      const struct shard_list *to, struct error *err);
+[[nodiscard]] bool retry_records_send_to(struct operation *op, struct shard *sh, const char *name, const char *to,
+                                         struct error *err);
 // Sends the records of the earlier collections with this name, which a scan of a range of `collection` omits.
-bool retry_records_send_earlier(struct operation *op, struct shard *sh, const char *ns, const uint8_t collection[16],
-                                const struct shard_list *to, struct error *err);
+[[nodiscard]] bool retry_records_send_earlier(struct operation *op, struct shard *sh, const char *ns,
+                                              const uint8_t collection[16], const struct shard_list *to,
+                                              struct error *err);
 
 extern const struct command shardd_retry_record_commands[];
 

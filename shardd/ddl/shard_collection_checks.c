@@ -13,7 +13,7 @@
 
 // --- the request ---
 
-static bool collation_is_simple(const struct request *r, struct error *err) {
+[[nodiscard]] static bool collation_is_simple(const struct request *r, struct error *err) {
   bson_t collation;
   if (!doc_doc(r->body, "collation", &collation) || bson_empty(&collation) ||
       !strcmp(doc_str(&collation, "locale", ""), "simple"))
@@ -22,7 +22,7 @@ static bool collation_is_simple(const struct request *r, struct error *err) {
                    doc_text(r->op->arena, &collation));
 }
 
-static bool may_be_sharded(const struct request *r, struct error *err) {
+[[nodiscard]] static bool may_be_sharded(const struct request *r, struct error *err) {
   bool system =
       !strncmp(r->coll, "system.", 7) || !strcmp(r->db, "config") || !strcmp(r->db, "admin") || !strcmp(r->db, "local");
   return !system || error_set(err, ERR_IllegalOperation, "can't shard system namespaces");
@@ -53,7 +53,8 @@ bool shard_collection_parse(struct request *r, struct shard_collection *out, str
 }
 
 // Checks the request against the options that the collection has or will have.
-static bool check_time_series(const struct shard_collection *x, const bson_t *options, struct error *err) {
+[[nodiscard]] static bool check_time_series(const struct shard_collection *x, const bson_t *options,
+                                            struct error *err) {
   struct time_series series;
   if (x->time_series && !time_series_matches(options, x->time_series))
     return error_set(err, ERR_InvalidOptions,
@@ -93,8 +94,8 @@ bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, str
 
 // Shard keys compare strings byte by byte. If the collection has another default collation, the request must therefore
 // specify the simple collation explicitly.
-static bool check_collation(struct arena *a, const struct shard_collection *x, const struct collection *c,
-                            struct error *err) {
+[[nodiscard]] static bool check_collation(struct arena *a, const struct shard_collection *x, const struct collection *c,
+                                          struct error *err) {
   if (!c->collation_spec) return true;
   if (!x->simple_collation)
     return error_set(
@@ -108,7 +109,8 @@ static bool check_collation(struct arena *a, const struct shard_collection *x, c
                    doc_text(a, c->collation_spec));
 }
 
-static bool check_options(const struct shard_collection *x, const struct collection *c, struct error *err) {
+[[nodiscard]] static bool check_options(const struct shard_collection *x, const struct collection *c,
+                                        struct error *err) {
   if (!check_time_series(x, c->options, err)) return false;
   if (!collection_allows(c, FEATURE_SHARDING, err)) return false;
   if (x->has_expected_uuid && memcmp(x->expected_uuid, c->uuid, 16) != 0)
@@ -118,8 +120,8 @@ static bool check_options(const struct shard_collection *x, const struct collect
 
 // Checks that every unique index begins with the shard key or with _id, because uniqueness can be enforced only within
 // a shard.
-static bool check_unique_indexes(struct arena *a, const struct shard_collection *x, const struct collection *c,
-                                 struct error *err) {
+[[nodiscard]] static bool check_unique_indexes(struct arena *a, const struct shard_collection *x,
+                                               const struct collection *c, struct error *err) {
   for (size_t i = 1; x->enforce_uniqueness_check && i < c->n_indexes; i++) {
     const struct index *index = c->indexes[i];
     if (!index->unique || (!index->form->collation && shard_key_allows_unique(&x->key, index->key))) continue;
@@ -157,8 +159,8 @@ static bool has_collated_series_index(const struct shard_collection *x, const st
 }
 
 // Sets *missing if the index for the shard key has to be created.
-static bool check_index(const struct shard_collection *x, const struct collection *c, bool *missing,
-                        struct error *err) {
+[[nodiscard]] static bool check_index(const struct shard_collection *x, const struct collection *c, bool *missing,
+                                      struct error *err) {
   struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
   const struct index *i = shard_index_find(c, &x->key, &why);
   if (i && (!x->unique || key_is_unique(x, c))) return true;
@@ -178,8 +180,8 @@ static bool check_index(const struct shard_collection *x, const struct collectio
                    buf_str(&why));
 }
 
-static bool check_collection(struct arena *a, struct shard_collection *x, struct collection *c, bool *needs_index,
-                             struct error *err) {
+[[nodiscard]] static bool check_collection(struct arena *a, struct shard_collection *x, struct collection *c,
+                                           bool *needs_index, struct error *err) {
   struct collection_stats stats;
   *needs_index = false;
   if (!check_options(x, c, err) || !shard_collection_check_key(a, x, c, err)) return false;

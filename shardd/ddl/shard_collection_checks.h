@@ -24,23 +24,26 @@ struct shard_collection { // the arguments and state of one shardCollection
   struct chunk_version version; // the resulting collection version
 };
 
-bool shard_collection_parse(struct request *r, struct shard_collection *out, struct error *err);
+[[nodiscard]] bool shard_collection_parse(struct request *r, struct shard_collection *out, struct error *err);
 
 // Compares the request with the config server's metadata in `r`. Sets *done if the collection is already sharded in the
 // same way, and fails with AlreadyInitialized (23) if it is sharded differently. If the collection is unsharded and on
 // another shard, sets *elsewhere to that shard's name.
-bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, struct shard_collection *x,
-                                    const struct routing *r, bool *done, const char **elsewhere, struct error *err);
+[[nodiscard]] bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, struct shard_collection *x,
+                                                  const struct routing *r, bool *done, const char **elsewhere,
+                                                  struct error *err);
 
 // Checks that the collection's collation and unique indexes allow the requested shard key.
-bool shard_collection_check_key(struct arena *a, const struct shard_collection *x, const struct collection *c,
-                                struct error *err);
+[[nodiscard]] bool shard_collection_check_key(struct arena *a, const struct shard_collection *x,
+                                              const struct collection *c, struct error *err);
 
 // Checks an existing collection before the critical section, so that a rejected command disturbs no transaction.
-bool shard_collection_check_early(struct arena *a, struct shard *sh, struct shard_collection *x, struct error *err);
+[[nodiscard]] bool shard_collection_check_early(struct arena *a, struct shard *sh, struct shard_collection *x,
+                                                struct error *err);
 
 // Checks the collection's options, indexes and documents. If there are no documents, creates the collection and its
 // index as needed. Call it in the critical section.
-bool shard_collection_prepare(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err);
+[[nodiscard]] bool shard_collection_prepare(struct operation *op, struct shard *sh, struct shard_collection *x,
+                                            struct error *err);
 
 #endif

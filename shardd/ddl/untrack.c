@@ -18,8 +18,8 @@ struct untracking {
 };
 
 // Sets *wanted if the collection is still the one that was moved, and is unsharded on the database's primary shard.
-static bool look(struct operation *op, const struct untracking *u, struct database_type *db, bool *wanted,
-                 struct error *err) {
+[[nodiscard]] static bool look(struct operation *op, const struct untracking *u, struct database_type *db, bool *wanted,
+                               struct error *err) {
   struct routing *r;
   if (!metadata_load_database(op, u->sh->metadata, namespace_database(op->arena, u->ns), db, wanted, err) ||
       !metadata_load(op, u->sh->metadata, u->ns, &r, err))
@@ -30,7 +30,7 @@ static bool look(struct operation *op, const struct untracking *u, struct databa
   return true;
 }
 
-static bool ask_primary(struct operation *op, const struct untracking *u, struct error *err) {
+[[nodiscard]] static bool ask_primary(struct operation *op, const struct untracking *u, struct error *err) {
   struct database_type db;
   bool wanted;
   if (!look(op, u, &db, &wanted, err)) return false;

@@ -75,8 +75,8 @@ static struct rows newer_rows(struct arena *a, const struct routing *r, uint64_t
 
 // --- rows ---
 
-static bool put_collection(struct operation *op, struct shard *sh, struct write *w, const struct routing *r,
-                           bool refreshing, struct error *err) {
+[[nodiscard]] static bool put_collection(struct operation *op, struct shard *sh, struct write *w,
+                                         const struct routing *r, bool refreshing, struct error *err) {
   const struct collection_type *t = &r->collection;
   struct chunk_version v = chunk_map_version(r->chunks);
   bson_t *row = ARENA_BCON(op->arena, "_id", BCON_UTF8(r->ns));
@@ -94,8 +94,8 @@ static bool put_collection(struct operation *op, struct shard *sh, struct write 
 }
 
 // Deletes the cached chunks that begin inside the row's range, because the row supersedes them.
-static bool delete_covered(struct operation *op, struct shard *sh, struct write *w, const char *ns,
-                           const struct row *row, struct error *err) {
+[[nodiscard]] static bool delete_covered(struct operation *op, struct shard *sh, struct write *w, const char *ns,
+                                         const struct row *row, struct error *err) {
   bson_t *filter =
       ARENA_BCON(op->arena, "_id", "{", "$gt", BCON_DOCUMENT(row->min), "$lt", BCON_DOCUMENT(row->max), "}");
   const bson_t **docs;
@@ -107,8 +107,8 @@ static bool delete_covered(struct operation *op, struct shard *sh, struct write 
   return true;
 }
 
-static bool put_rows(struct operation *op, struct shard *sh, struct write *w, const char *ns, const struct row *rows,
-                     size_t n, bool fresh, struct error *err) {
+[[nodiscard]] static bool put_rows(struct operation *op, struct shard *sh, struct write *w, const char *ns,
+                                   const struct row *rows, size_t n, bool fresh, struct error *err) {
   const char *to = cache_chunks_ns(op->arena, ns);
   for (size_t i = 0; i < n; i++) {
     bson_t *row = ARENA_BCON(op->arena, "_id", BCON_DOCUMENT(rows[i].min), "max", BCON_DOCUMENT(rows[i].max), "shard",
@@ -140,7 +140,7 @@ bool cache_add(struct operation *op, struct shard *sh, struct write *w, const ch
 
 // --- flushing ---
 
-static bool remove_cached(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
+[[nodiscard]] static bool remove_cached(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
   bson_value_t id = value_str(ns);
@@ -148,24 +148,24 @@ static bool remove_cached(struct operation *op, struct shard *sh, const char *ns
   return local_delete(&sh->node, w, CACHE_COLLECTIONS_NS, &id, err) && write_commit(op, w, err);
 }
 
-static bool write_at_once(struct operation *op, struct shard *sh, const struct routing *r, const struct rows *l,
-                          struct error *err) {
+[[nodiscard]] static bool write_at_once(struct operation *op, struct shard *sh, const struct routing *r,
+                                        const struct rows *l, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
   return put_rows(op, sh, w, r->ns, l->rows, l->n, false, err) && put_collection(op, sh, w, r, false, err) &&
          write_commit(op, w, err);
 }
 
-static bool write_marker(struct operation *op, struct shard *sh, const struct routing *r, bool refreshing, bool drop,
-                         struct error *err) {
+[[nodiscard]] static bool write_marker(struct operation *op, struct shard *sh, const struct routing *r, bool refreshing,
+                                       bool drop, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
   if (drop) drop_chunks(op, sh, w, r->ns);
   return put_collection(op, sh, w, r, refreshing, err) && write_commit(op, w, err);
 }
 
-static bool write_in_batches(struct operation *op, struct shard *sh, const struct routing *r, const struct rows *l,
-                             bool fresh, struct error *err) {
+[[nodiscard]] static bool write_in_batches(struct operation *op, struct shard *sh, const struct routing *r,
+                                           const struct rows *l, bool fresh, struct error *err) {
   if (!write_marker(op, sh, r, true, fresh, err)) return false;
   for (size_t at = 0, batch = (size_t)tunables.cached_chunk_rows; at < l->n; at += batch) {
     size_t n = BSON_MIN(l->n - at, batch);
@@ -175,7 +175,8 @@ static bool write_in_batches(struct operation *op, struct shard *sh, const struc
   return write_marker(op, sh, r, false, false, err);
 }
 
-static bool flush_routing(struct operation *op, struct shard *sh, const struct routing *r, struct error *err) {
+[[nodiscard]] static bool flush_routing(struct operation *op, struct shard *sh, const struct routing *r,
+                                        struct error *err) {
   struct cached c = read_cached(sh, op->arena, r->ns);
   if (!r->tracked) return !c.exists || remove_cached(op, sh, r->ns, err);
   bool fresh = !same_generation(&c, r) || c.refreshing;
@@ -193,7 +194,7 @@ static bool is_unwanted(struct operation *op, struct shard *sh, const struct rou
   return r->tracked && !r->collection.unsplittable && !read_cached(sh, op->arena, r->ns).exists;
 }
 
-static bool flush(struct operation *op, struct shard *sh, const char *ns, bool asked, struct error *err) {
+[[nodiscard]] static bool flush(struct operation *op, struct shard *sh, const char *ns, bool asked, struct error *err) {
   if (!mutex_lock(op, &sh->cache_writing, err)) return false;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, ns);
   struct routing *r = n && n->routing ? routing_ref(n->routing) : NULL;
@@ -247,7 +248,7 @@ static bool database_is_cached(struct shard *sh, struct arena *a, const char *db
          database_version_parse(&doc, &v, NULL) && database_version_equal(&v, &d->version);
 }
 
-static bool write_database(struct operation *op, struct shard *sh, const char *db, struct error *err) {
+[[nodiscard]] static bool write_database(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   const struct db_metadata *d = metadata_database(sh->metadata, db);
   if (!d || database_is_cached(sh, op->arena, db, d)) return true;
   bson_value_t id = value_str(db);

@@ -37,7 +37,7 @@ static void raise_section(struct critical_section *s, const char *owner, const c
 // Waits until all writes that hold the namespace lock are applied. If `moves` is set, the wait fails rather than abort
 // a transaction, because a migration can be tried again. Other changes of placement were requested explicitly, so they
 // take precedence.
-static bool drain(struct operation *op, struct shard *sh, const char *ns, bool moves, struct error *err) {
+[[nodiscard]] static bool drain(struct operation *op, struct shard *sh, const char *ns, bool moves, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   if (moves) write_yields_to_transactions(w);
   if (!write_await_namespace(op, w, ns, true, err)) return false;
@@ -62,7 +62,8 @@ static bool claim(struct critical_section *s, const char *owner, const char *rea
 #define END_OF_SECTION "the end of the critical section of a migration or DDL operation on {on}"
 
 // The caller has pinned `n`.
-static bool await_other_owner(struct operation *op, struct ns_metadata *n, const char *owner, struct error *err) {
+[[nodiscard]] static bool await_other_owner(struct operation *op, struct ns_metadata *n, const char *owner,
+                                            struct error *err) {
   WAITING(op, criticalSection, END_OF_SECTION, .on = n->ns);
   while (n->section.owner && !owned_by(&n->section, owner))
     if (!event_wait(op, &n->section.changed, err)) return false;
@@ -134,7 +135,7 @@ static int64_t remaining(const struct critical_section *s, int64_t since, int64_
   return end - now;
 }
 
-static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write, struct error *err) {
+[[nodiscard]] static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write, struct error *err) {
   int64_t since = loop_now_ms(op->loop);
   WAITING(op, criticalSection, END_OF_SECTION, .on = n->ns);
   while (section_blocks(n, write)) {
@@ -202,8 +203,8 @@ static int64_t brake_for(struct write_size size, const struct critical_section *
 
 // Delays a write while a resharding throttles the namespace. A transaction continues as soon as the namespace is closed
 // to new ones, because the resharding's switch waits for the open transactions.
-static bool await_brake(const struct request *r, struct operation *op, const struct critical_section *s,
-                        struct error *err) {
+[[nodiscard]] static bool await_brake(const struct request *r, struct operation *op, const struct critical_section *s,
+                                      struct error *err) {
   struct write_size size = size_of_write(r);
   int64_t since = loop_now_ms(op->loop);
   for (;;) {

@@ -17,8 +17,8 @@
 // Enters the namespace's critical section, and waits while another owner holds it. `owner` identifies the holder
 // uniquely. `reason` appears in error messages, for example "{ moveChunk: \"a.b\" }". If the same owner enters again,
 // the call can only extend the section to reads.
-bool section_enter(struct operation *op, struct shard *sh, const char *ns, const char *owner, const char *reason,
-                   bool reads, struct error *err);
+[[nodiscard]] bool section_enter(struct operation *op, struct shard *sh, const char *ns, const char *owner,
+                                 const char *reason, bool reads, struct error *err);
 void section_block_reads(struct shard *sh, const char *ns, const char *owner);
 void section_restore(struct shard *sh, const char *ns, const char *owner, const char *reason, bool reads);
 // Leaves the section and wakes all waiters. Does nothing unless `owner` holds the section.
@@ -32,19 +32,19 @@ void sections_append_state(void *shard, bson_t *reply);
 bool section_blocks(const struct ns_metadata *n, bool write);
 // Waits until the section ends. Fails at the operation's deadline, or with ExceededTimeLimit after 30 s, or after 5 s
 // while a commit's outcome is unknown. The router returns that error to the client.
-bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err);
+[[nodiscard]] bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err);
 // Like section_wait(), but for a statement of a transaction, which always counts as a write. With `many`, it also waits
 // while a section is about to begin (long_writes.h). It fails after a second, because the section's holder may be
 // waiting for the transaction's locks.
-bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool many, struct error *err);
+[[nodiscard]] bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool many, struct error *err);
 
 // Delays a write while a resharding throttles the namespace (`brake_ms`) or has closed it to new transactions
 // (`closed`). The caller must have pinned `n`. `newcomer` means that the write belongs to a transaction that has not
 // yet written to the namespace on this shard. Such a transaction must not wait long, because another shard may be
 // waiting for it. In a closed namespace it therefore fails with SnapshotUnavailable, which makes its client start
 // again.
-bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
-                      struct error *err);
+[[nodiscard]] bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
+                                    struct error *err);
 
 // Returns the stored form of a section: {_id: ns, reason: {owner, text}, blockReads}.
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads);

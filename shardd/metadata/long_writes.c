@@ -62,7 +62,8 @@ static void end_statement(void *ctx, struct access *a) {
 
 // A running statement waits only for a critical section that has begun. It must not wait for one that is about to
 // begin, because that section is waiting for the statement.
-static bool wait_until_allowed(struct operation *op, void *ctx, const struct access *a, struct error *err) {
+[[nodiscard]] static bool wait_until_allowed(struct operation *op, void *ctx, const struct access *a,
+                                             struct error *err) {
   struct shard *sh = ctx;
   struct ns_metadata *n = metadata_ns(sh->metadata, a->ns);
   if (a->kind == ACCESS_TRANSACTION) return a->inside || section_wait_briefly(op, n, !a->many_since_ms, err);

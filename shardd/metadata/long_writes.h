@@ -11,7 +11,7 @@
 
 // Waits up to 20 seconds for the running multi-document writes on `ns`, and holds new ones back meanwhile. Call it just
 // before entering the critical section. It fails only if the operation is interrupted, and not after that time.
-bool long_writes_await(struct operation *op, struct shard *sh, const char *ns, struct error *err);
+[[nodiscard]] bool long_writes_await(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 // Makes the multi-document writes that still run on the range fail with QueryPlanKilled. Call it in the critical
 // section, before the range's owner changes. Does not yield.
 void long_writes_end(struct shard *sh, const char *ns, struct key min, struct key max);

@@ -329,8 +329,8 @@ static const char *version_or_unsharded(struct arena *a, const struct routing *r
   return chunk_version_text(a, &v);
 }
 
-static bool load_from_config(struct operation *op, struct metadata *m, struct ns_metadata *n, struct routing **out,
-                             struct error *err) {
+[[nodiscard]] static bool load_from_config(struct operation *op, struct metadata *m, struct ns_metadata *n,
+                                           struct routing **out, struct error *err) {
   struct shard *sh = m->sh;
   if (!m->hooks.settle_collection(op, sh, n->ns, err)) return false;
   struct routing *known = n->base ? routing_ref(n->base) : NULL;
@@ -375,8 +375,8 @@ static void install(struct metadata *m, struct ns_metadata *n, struct routing *r
 
 // Loads the routing table. A primary reads it from the config server, and any other member from its primary. The member
 // can become primary during the wait.
-static bool load_routing(struct operation *op, struct metadata *m, struct ns_metadata *n, struct routing **out,
-                         struct error *err) {
+[[nodiscard]] static bool load_routing(struct operation *op, struct metadata *m, struct ns_metadata *n,
+                                       struct routing **out, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + SUCCESSOR_MS + failover_time_ms;
   while (!repl_is_primary(m->sh->node.repl)) {
     if (secondary_load_routing(op, m->sh, n->ns, out, err)) return true;
@@ -390,8 +390,8 @@ static bool load_routing(struct operation *op, struct metadata *m, struct ns_met
   WAITING(op, refresh, "a refresh of the routing metadata", .on = (name),                                              \
           .detail = repl_is_primary((m)->sh->node.repl) ? NULL : REFRESH_FROM_PRIMARY)
 
-static bool refresh_ns(struct operation *op, struct metadata *m, struct ns_metadata *n, uint64_t ticket,
-                       struct error *err) {
+[[nodiscard]] static bool refresh_ns(struct operation *op, struct metadata *m, struct ns_metadata *n, uint64_t ticket,
+                                     struct error *err) {
   WAITING_FOR_REFRESH(op, m, n->ns);
   for (;;) {
     bool lead;
@@ -453,8 +453,8 @@ bool metadata_load(struct operation *op, struct metadata *m, const char *ns, str
 
 // --- a database's refresh ---
 
-static bool read_database(struct operation *op, struct shard *sh, const char *name, struct database_type *out,
-                          bool *exists, struct error *err) {
+[[nodiscard]] static bool read_database(struct operation *op, struct shard *sh, const char *name,
+                                        struct database_type *out, bool *exists, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + SUCCESSOR_MS + failover_time_ms;
   while (!repl_is_primary(sh->node.repl)) {
     if (secondary_load_database(op, sh, name, out, exists, err)) return true;
@@ -464,7 +464,8 @@ static bool read_database(struct operation *op, struct shard *sh, const char *na
          catalog_load_database(op, sh->config, name, out, exists, err);
 }
 
-static bool load_database(struct operation *op, struct metadata *m, struct db_metadata *d, struct error *err) {
+[[nodiscard]] static bool load_database(struct operation *op, struct metadata *m, struct db_metadata *d,
+                                        struct error *err) {
   struct database_type t = {0};
   bool exists = false, ok = read_database(op, m->sh, d->name, &t, &exists, err);
   if (!ok) refresh_share_failure(op, &d->refresh, err);

@@ -108,8 +108,9 @@ void metadata_change_applied(struct metadata *m, const char *ns);
 void metadata_database_change_applied(struct metadata *m, const char *db);
 
 // Waits for a refresh that begins after this call. Fails with the error of the config server or the network.
-bool metadata_refresh(struct operation *op, struct metadata *m, const char *ns, struct error *err);
-bool metadata_refresh_database(struct operation *op, struct metadata *m, const char *db, struct error *err);
+[[nodiscard]] bool metadata_refresh(struct operation *op, struct metadata *m, const char *ns, struct error *err);
+[[nodiscard]] bool metadata_refresh_database(struct operation *op, struct metadata *m, const char *db,
+                                             struct error *err);
 
 // Refreshes after a change on the config server. If the refresh fails, it invalidates the metadata, so that the next
 // operation refreshes first. `after` describes the change for the server log.
@@ -120,16 +121,17 @@ void metadata_renew(struct operation *op, struct metadata *m, const char *ns, co
 bool metadata_advance(struct metadata *m, const char *ns, const struct routing *from, struct routing *next);
 
 // Refreshes and returns the table, for DDL and migrations. Release it with routing_unref().
-bool metadata_load(struct operation *op, struct metadata *m, const char *ns, struct routing **out, struct error *err);
+[[nodiscard]] bool metadata_load(struct operation *op, struct metadata *m, const char *ns, struct routing **out,
+                                 struct error *err);
 void metadata_block_database(struct metadata *m, const char *db, bool block);
 bool metadata_database_blocked(const struct metadata *m, const char *db);
-bool metadata_wait_database(struct operation *op, struct metadata *m, const char *db, struct error *err);
+[[nodiscard]] bool metadata_wait_database(struct operation *op, struct metadata *m, const char *db, struct error *err);
 // Returns the cached metadata of a database, or NULL. It is valid until the next yield.
 const struct db_metadata *metadata_database(struct metadata *m, const char *db);
 // Refreshes and returns a database's entry, whose strings live in op's arena. *exists is false if there is no such
 // database.
-bool metadata_load_database(struct operation *op, struct metadata *m, const char *db, struct database_type *out,
-                            bool *exists, struct error *err);
+[[nodiscard]] bool metadata_load_database(struct operation *op, struct metadata *m, const char *db,
+                                          struct database_type *out, bool *exists, struct error *err);
 
 // Returns true if this shard owns a part of [min, max) in the table against which `u` was checked.
 bool metadata_user_owns_part(const struct access *u, struct key min, struct key max);
@@ -150,7 +152,8 @@ uint64_t refresh_ask(struct refresh *f);
 void refresh_invalidate(struct refresh *f);
 // Waits until `ticket` is served. If it sets *lead, the caller must load the metadata and then call refresh_end(). Fails
 // with the error of refresh_share_failure() if that is called during the wait.
-bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool *lead, struct error *err);
+[[nodiscard]] bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool *lead,
+                                struct error *err);
 // Ends the caller's load. Returns true if the result may be installed, because the load succeeded and no invalidation
 // happened after it began.
 bool refresh_end(struct refresh *f, bool loaded);

@@ -15,8 +15,8 @@ enum {
   SUCCESSOR_PAUSE_MS = 50,
 };
 
-static bool ask_primary(struct operation *op, struct shard *sh, const char *command, const char *name,
-                        struct error *err) {
+[[nodiscard]] static bool ask_primary(struct operation *op, struct shard *sh, const char *command, const char *name,
+                                      struct error *err) {
   bson_t *hello = arena_bson(op->arena), *cmd = arena_bson(op->arena);
   repl_hello(sh->node.repl, hello);
   const char *primary = doc_str(hello, "primary", NULL);
@@ -32,7 +32,7 @@ static bool ask_primary(struct operation *op, struct shard *sh, const char *comm
   return !doc_timestamp(reply, "operationTime", &ts) || repl_wait_applied(op, sh->node.repl, ts, err);
 }
 
-static bool read_chunks(struct operation *op, struct shard *sh, struct routing *r, struct error *err) {
+[[nodiscard]] static bool read_chunks(struct operation *op, struct shard *sh, struct routing *r, struct error *err) {
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, cache_chunks_ns(op->arena, r->ns), arena_bson(op->arena), NULL, 0, &docs);
   struct chunk *chunks = arena_zalloc(op->arena, (n + 1) * sizeof *chunks);
@@ -56,7 +56,7 @@ static bool read_chunks(struct operation *op, struct shard *sh, struct routing *
   return r->chunks != NULL;
 }
 
-static bool read_collection(struct routing *r, const bson_t *row, struct error *err) {
+[[nodiscard]] static bool read_collection(struct routing *r, const bson_t *row, struct error *err) {
   struct collection_type *t = &r->collection;
   bson_t key;
   *t = (struct collection_type){.ns = r->ns, .allow_migrations = true, .permit_migrations = true};
@@ -72,7 +72,8 @@ static bool read_collection(struct routing *r, const bson_t *row, struct error *
 
 // Reads all rows without yielding, so that they are consistent. Clears *whole if the primary has not finished writing
 // them.
-static bool read_cached(struct operation *op, struct shard *sh, struct routing *r, bool *whole, struct error *err) {
+[[nodiscard]] static bool read_cached(struct operation *op, struct shard *sh, struct routing *r, bool *whole,
+                                      struct error *err) {
   const bson_t *row;
   *whole = true;
   bson_value_t id = value_str(r->ns);

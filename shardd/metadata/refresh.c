@@ -20,7 +20,7 @@ void refresh_invalidate(struct refresh *f) {
   f->floor = ++f->asked;
 }
 
-static bool await_end(struct operation *op, struct refresh *f, struct error *err) {
+[[nodiscard]] static bool await_end(struct operation *op, struct refresh *f, struct error *err) {
   struct refresh_waiter w = {.err = err};
   DL_APPEND(f->waiters, &w);
   bool woken = event_wait(op, &f->ended, err);

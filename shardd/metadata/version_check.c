@@ -20,7 +20,7 @@ enum { CHECK_ATTEMPTS = 20 };
 
 // Rejects a router's request on a member without a shard identity. Such a member has lost the shard's data, or has only
 // taken its address, so it would return incomplete results. A secondary may just be behind, and the router then retries.
-static bool check_unrouted(const struct shard *sh, const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_unrouted(const struct shard *sh, const struct request *r, struct error *err) {
   if (!r->has_shard_version && !r->has_database_version) return true;
   return repl_is_primary(sh->node.repl)
              ? shard_require_identity(sh, err)
@@ -38,8 +38,8 @@ static bool is_older(const struct database_version *v, const struct db_metadata 
   return v->timestamp != d->version.timestamp ? v->timestamp < d->version.timestamp : v->last_mod < d->version.last_mod;
 }
 
-static bool check_database(struct operation *op, struct shard *sh, const char *db, const struct database_version *v,
-                           struct error *err) {
+[[nodiscard]] static bool check_database(struct operation *op, struct shard *sh, const char *db,
+                                         const struct database_version *v, struct error *err) {
   for (bool fresh = false;; fresh = true) {
     if (!metadata_wait_database(op, sh->metadata, db, err)) return false;
     const struct db_metadata *d = metadata_database(sh->metadata, db);
@@ -99,7 +99,7 @@ static void grant_access(struct shard *sh, struct ns_metadata *n, struct access 
 
 // Makes a snapshot read filter by the owners at its time. The router's moves fit this shard's table, because both have
 // the same shard version.
-static bool use_past_owners(const struct request *r, struct access *x, struct error *err) {
+[[nodiscard]] static bool use_past_owners(const struct request *r, struct access *x, struct error *err) {
   bson_t moves;
   if (!x->owner_map || !doc_doc(r->body, MOVES_FIELD, &moves)) return true;
   struct chunk_map *past = chunk_moves_undo(x->owner_map, &moves, err);
@@ -151,25 +151,25 @@ static enum verdict try_to_accept(const struct check *c) {
 }
 
 // A transaction waits only briefly, because the holder of the section may be waiting for the transaction's locks.
-static bool wait_for_section(struct operation *op, const struct check *c, struct error *err) {
+[[nodiscard]] static bool wait_for_section(struct operation *op, const struct check *c, struct error *err) {
   if (c->request->transaction) return section_wait_briefly(op, c->metadata, false, err);
   return section_wait(op, c->metadata, c->write, err);
 }
 
-static bool refresh_metadata(struct operation *op, struct check *c, struct error *err) {
+[[nodiscard]] static bool refresh_metadata(struct operation *op, struct check *c, struct error *err) {
   if (!c->metadata->routing) c->sh->counters.stale_config_errors++; // MongoDB counts unknown metadata as stale
   if (chunk_version_is_unsharded(&c->received) && new_collection_admit(op, c->sh, c->request, c->metadata)) return true;
   c->refreshed = true;
   return metadata_refresh(op, c->sh->metadata, c->metadata->ns, err);
 }
 
-static bool reject_as_stale(struct arena *a, const struct check *c, struct error *err) {
+[[nodiscard]] static bool reject_as_stale(struct arena *a, const struct check *c, struct error *err) {
   const struct ns_metadata *n = c->metadata;
   const char *reason = mismatch_text(a, n->ns, &c->received, &n->version);
   return error_stale_config(err, a, n->ns, &c->received, &n->version, c->sh->name, reason);
 }
 
-static bool reject_as_unknown(struct arena *a, const struct check *c, struct error *err) {
+[[nodiscard]] static bool reject_as_unknown(struct arena *a, const struct check *c, struct error *err) {
   const char *ns = c->access->ns;
   const char *reason =
       arena_printf(a, "sharding status of collection %s is not currently known and needs to be recovered", ns);
@@ -186,13 +186,13 @@ static bool is_unknown_to_transaction(const struct check *c) {
 }
 
 // Slows a write down while a resharding of the collection is catching up.
-static bool yield_to_resharding(struct operation *op, const struct check *c, struct error *err) {
+[[nodiscard]] static bool yield_to_resharding(struct operation *op, const struct check *c, struct error *err) {
   const struct critical_section *section = &c->metadata->section;
   if (!c->write || (!section->brake_ms && !section->closed)) return true;
   return section_approach(c->request, op, c->metadata, c->request->transaction && !c->access->inside, err);
 }
 
-static bool check_shard_version(struct operation *op, struct check *c, struct error *err) {
+[[nodiscard]] static bool check_shard_version(struct operation *op, struct check *c, struct error *err) {
   for (int attempt = 0; attempt < CHECK_ATTEMPTS; attempt++) {
     // The database is checked again after each wait. Otherwise a write could create a collection in a dropped database.
     if (!version_check_database(op, c->sh, c->request, c->request->db, err)) return false;
@@ -214,7 +214,7 @@ static bool check_shard_version(struct operation *op, struct check *c, struct er
 }
 
 // Checks the versions that the request carries. A request without a shard version sees orphans too.
-static bool check_request(struct operation *op, struct check *c, struct error *err) {
+[[nodiscard]] static bool check_request(struct operation *op, struct check *c, struct error *err) {
   struct shard *sh = c->sh;
   const struct request *r = c->request;
   const char *ns = c->access->ns;
@@ -245,7 +245,7 @@ static bool same_ranges(const struct access *a, const struct ns_metadata *n) {
 
 // Returns true if the version check still holds after a yield (rule V3). A reader continues with its table, because the
 // range deleter waits for it. A writer must stop if the placement has changed, because the new owner would miss the write.
-static bool still(void *ctx, const struct access *a, bool write, struct error *err) {
+[[nodiscard]] static bool still(void *ctx, const struct access *a, bool write, struct error *err) {
   struct shard *sh = ctx;
   if (!a->versioned || !write) return true;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, a->ns);
@@ -274,7 +274,8 @@ static void leave(void *ctx, struct access *a) {
   range_deleter_wake(sh->deleter);
 }
 
-static bool may_create(struct operation *op, void *ctx, const struct request *r, const char *ns, struct error *err) {
+[[nodiscard]] static bool may_create(struct operation *op, void *ctx, const struct request *r, const char *ns,
+                                     struct error *err) {
   struct shard *sh = ctx;
   if (!shard_enabled(sh) || !r->has_shard_version) return true;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, ns);
@@ -313,8 +314,8 @@ static void stale_config_seen(void *ctx) {
 }
 
 // Checks the versions and completes the access. A test can hold a write here, as a long search for its document does.
-static bool enter(struct operation *op, void *ctx, const struct request *r, const char *ns, bool write,
-                  struct access *out, struct error *err) {
+[[nodiscard]] static bool enter(struct operation *op, void *ctx, const struct request *r, const char *ns, bool write,
+                                struct access *out, struct error *err) {
   struct shard *sh = ctx;
   *out = (struct access){.ns = ns, .inside = out->inside};
   struct check check = {.sh = sh, .request = r, .write = write, .access = out};

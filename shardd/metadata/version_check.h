@@ -37,7 +37,7 @@ void version_check_hooks(struct shard *sh, struct node_hooks *hooks);
 
 // Checks the request's databaseVersion, if it has one. Fails with StaleDbVersion. A member without a shard identity
 // rejects every request that has a version. May yield.
-bool version_check_database(struct operation *op, struct shard *sh, const struct request *r, const char *db,
-                            struct error *err);
+[[nodiscard]] bool version_check_database(struct operation *op, struct shard *sh, const struct request *r,
+                                          const char *db, struct error *err);
 
 #endif

@@ -69,13 +69,13 @@ void donor_unref(struct migration_donor *d); // Accepts NULL.
 // --- donor_bounds.c ---
 
 // Chooses a missing bound, and checks that the range lies in one chunk of this shard. Sets doc.min, doc.max and doc.before.
-bool donor_find_bounds(struct operation *op, struct migration_donor *d, struct collection *c, const struct routing *r,
-                       struct error *err);
+[[nodiscard]] bool donor_find_bounds(struct operation *op, struct migration_donor *d, struct collection *c,
+                                     const struct routing *r, struct error *err);
 
 // --- donor_catch_up.c ---
 
 // Waits until the recipient has cloned the range and has nearly caught up (step 4).
-bool donor_catch_up(struct operation *op, struct migration_donor *d, struct error *err);
+[[nodiscard]] bool donor_catch_up(struct operation *op, struct migration_donor *d, struct error *err);
 // Publishes the current step and its progress for currentOp.
 void donor_show(struct operation *op, const struct migration_donor *d);
 // Copies the counts from a status report of the recipient.
@@ -93,10 +93,11 @@ void donor_log_recovery(struct operation *op, struct shard *sh, const struct coo
 // --- donor_commit.c ---
 
 // Asks the config server to change the range's owner. If this fails, the outcome is unknown.
-bool commit_tell(struct operation *op, struct migration_donor *d, const bson_t **reply, struct error *err);
+[[nodiscard]] bool commit_tell(struct operation *op, struct migration_donor *d, const bson_t **reply,
+                               struct error *err);
 // Determines doc.decision after commit_tell() has failed with err. Returns true and clears err if the commit has succeeded.
 // Retries until the outcome is known or the operation is killed, for example by a step-down.
-bool commit_find_outcome(struct operation *op, struct migration_donor *d, struct error *err);
+[[nodiscard]] bool commit_find_outcome(struct operation *op, struct migration_donor *d, struct error *err);
 // Updates the metadata after the commit, or invalidates it if that fails. Call it before leaving the critical section, or
 // this shard would keep serving the range. `reply` is the reply to the commit, or NULL if it was lost.
 void commit_learn(struct operation *op, struct migration_donor *d, const bson_t *reply);
@@ -105,19 +106,22 @@ void commit_learn(struct operation *op, struct migration_donor *d, const bson_t 
 
 // Stores the coordinator document and a pending range deletion in one log entry. `key` is the shard key pattern. If `now`
 // is set, the deletion will run without the usual delay.
-bool decision_begin(struct operation *op, struct shard *sh, const struct coordinator_doc *d, bool now,
-                    const bson_t *key, struct error *err);
+[[nodiscard]] bool decision_begin(struct operation *op, struct shard *sh, const struct coordinator_doc *d, bool now,
+                                  const bson_t *key, struct error *err);
 // Stores d->decision. The same log entry makes the range deletion ready after a commit, or removes it after an abort.
-bool decision_write(struct operation *op, struct shard *sh, struct coordinator_doc *d, int64_t orphans,
-                    struct error *err);
+[[nodiscard]] bool decision_write(struct operation *op, struct shard *sh, struct coordinator_doc *d, int64_t orphans,
+                                  struct error *err);
 // Sets d->decision if the outcome of a commit is unknown. Raises the chunk's version, so that a delayed commit must fail,
 // and then reads the owner. Fails with the error of the config server or the network.
-bool decision_find(struct operation *op, struct shard *sh, struct coordinator_doc *d, struct error *err);
+[[nodiscard]] bool decision_find(struct operation *op, struct shard *sh, struct coordinator_doc *d, struct error *err);
 // Sends the decision to the recipient. Succeeds if the recipient acknowledges it or has been removed from the cluster.
-bool decision_tell(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err);
+[[nodiscard]] bool decision_tell(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
+                                 struct error *err);
 // Removes the coordinator document. Call it only after decision_tell() has succeeded.
-bool decision_forget(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err);
+[[nodiscard]] bool decision_forget(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
+                                   struct error *err);
 // Calls decision_tell() and then decision_forget().
-bool decision_deliver(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err);
+[[nodiscard]] bool decision_deliver(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
+                                    struct error *err);
 
 #endif

@@ -29,7 +29,8 @@ static void chunk_for_max(const struct chunk_map *m, struct arena *a, const bson
   chunk_map_all(m, ends_at_or_after, &s);
 }
 
-static bool is_bound(struct operation *op, struct migration_donor *d, const bson_t *bound, struct error *err) {
+[[nodiscard]] static bool is_bound(struct operation *op, struct migration_donor *d, const bson_t *bound,
+                                   struct error *err) {
   if (!bound || shard_key_is_bound(&d->key, bound)) return true;
   return error_set(err, ERR_BadValue, "The bound %s is not valid for collection %s with key pattern %s",
                    doc_text(op->arena, bound), d->request.ns, doc_text(op->arena, d->key.pattern));
@@ -37,8 +38,9 @@ static bool is_bound(struct operation *op, struct migration_donor *d, const bson
 
 // Finds the missing bound, which is the first split point one chunk size away from the given bound. The scan runs
 // upward from `min`, or downward from `max` if `from_max` is set.
-static bool find_other_bound(struct operation *op, struct migration_donor *d, struct collection *c, const bson_t *min,
-                             const bson_t *max, bool from_max, const bson_t **bound, struct error *err) {
+[[nodiscard]] static bool find_other_bound(struct operation *op, struct migration_donor *d, struct collection *c,
+                                           const bson_t *min, const bson_t *max, bool from_max, const bson_t **bound,
+                                           struct error *err) {
   struct split_spec spec = {
       .policy = SPLIT_BY_SIZE, .chunk_bytes = d->request.max_chunk_bytes, .limit = 1, .backward = from_max};
   struct split_result result;

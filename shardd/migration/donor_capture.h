@@ -54,7 +54,7 @@ size_t capture_bytes(const struct capture *c); // Returns the size of the captur
 
 // Returns false if the migration cannot continue. The error is ExceededMemoryLimit (146) if too many changes were
 // captured, and Interrupted if the collection was dropped or renamed, or if its indexes or options have changed.
-bool capture_ok(const struct capture *c, struct error *err);
+[[nodiscard]] bool capture_ok(const struct capture *c, struct error *err);
 bool capture_saw_catalog_change(const struct capture *c);
 
 #endif

@@ -31,7 +31,7 @@ void donor_read_counts(struct migration_donor *d, const bson_t *report) {
 
 // Reports that the recipient's primary does not know the migration. MongoDB's donor polls only the member with which it
 // has started. If that member has died, the donor returns a network error, after which the migration is requested again.
-static bool fail_forgotten(struct operation *op, const struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool fail_forgotten(struct operation *op, const struct migration_donor *d, struct error *err) {
   bool has_died = d->recipient_host && remote_is_refused(op, d->sh->node.remotes, d->recipient_host, CONNECT_MS);
   return error_set(err, has_died ? ERR_HostUnreachable : ERR_OperationFailed,
                    "Data transfer error: the recipient does not know this migration any more; it was restarted, or "
@@ -39,7 +39,8 @@ static bool fail_forgotten(struct operation *op, const struct migration_donor *d
                    d->request.to);
 }
 
-static bool ask_status(struct operation *op, struct migration_donor *d, const bson_t **report, struct error *err) {
+[[nodiscard]] static bool ask_status(struct operation *op, struct migration_donor *d, const bson_t **report,
+                                     struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_recvChunkStatus", d->request.ns);
   BSON_APPEND_BOOL(cmd, "waitForSteadyOrDone", tally_is_complete(d->tally));
   BSON_APPEND_UTF8(cmd, "sessionId", d->doc.session_id);

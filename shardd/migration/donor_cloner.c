@@ -77,7 +77,8 @@ static int64_t batch_bytes(const struct cloner *c) {
   return n < tunables.migration_batch_bytes ? n : tunables.migration_batch_bytes;
 }
 
-static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array *out, struct error *err) {
+[[nodiscard]] static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array *out,
+                                     struct error *err) {
   struct scan_row row;
   size_t full = (size_t)batch_bytes(c);
   while (c->scan && out->bytes < full) {
@@ -121,8 +122,8 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
 }
 
 // Adds all documents of the range with this `_id`, in a collection where it is not unique.
-static bool reload_group(struct cloner *c, struct arena *a, const bson_value_t *id, struct bson_array *reload,
-                         struct error *err) {
+[[nodiscard]] static bool reload_group(struct cloner *c, struct arena *a, const bson_value_t *id,
+                                       struct bson_array *reload, struct error *err) {
   struct id_group group = id_group_open(a, c->collection, id, 0);
   struct scan_row row;
   for (const bson_t *doc; (doc = id_group_next(&group, &row, err));) {
@@ -139,8 +140,8 @@ static bool reload_group(struct cloner *c, struct arena *a, const bson_value_t *
 // Takes one changed `_id` and reads its document in the same step: a later change is captured again. If the `_id` is not
 // unique, the recipient deletes all documents with it and inserts the current ones. Returns false at the end, or with an
 // error.
-static bool next_mod(struct cloner *c, struct arena *a, struct bson_array *deleted, struct bson_array *reload,
-                     struct error *err) {
+[[nodiscard]] static bool next_mod(struct cloner *c, struct arena *a, struct bson_array *deleted,
+                                   struct bson_array *reload, struct error *err) {
   bson_value_t id;
   bool appended;
   if (!capture_take(c->capture, a, &id, &appended)) return false;
@@ -161,7 +162,7 @@ static bool next_mod(struct cloner *c, struct arena *a, struct bson_array *delet
   return true;
 }
 
-static bool fill_mods(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool fill_mods(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
   bson_t *deleted_docs = arena_bson(op->arena), *reload_docs = arena_bson(op->arena);
   struct bson_array deleted = {.bson = deleted_docs}, reload = {.bson = reload_docs};
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -198,7 +199,7 @@ bool cloner_mods(struct operation *op, struct cloner *c, bson_t *reply, struct e
 // --- retryable writes ---
 
 // Reads the records that existed at the recipient's first request for them. It may yield after each page.
-static bool read_records(struct operation *op, struct cloner *c, bson_t *records, struct error *err) {
+[[nodiscard]] static bool read_records(struct operation *op, struct cloner *c, bson_t *records, struct error *err) {
   capture_records(c->capture); // invariant: the capture starts before the first page is read
   if (!c->records) c->records = session_scan_range(c->arena, c->sh->node.store, c->collection, c->min, c->max);
   while (!c->records_read && records->len < (size_t)tunables.records_batch_bytes) {

@@ -19,8 +19,8 @@
 #include "shardd/peer.h"
 #include "shardd/ranges/range_deleter.h"
 
-static bool put_coordinator(struct shard *sh, struct operation *op, struct write *w, const struct coordinator_doc *d,
-                            struct error *err) {
+[[nodiscard]] static bool put_coordinator(struct shard *sh, struct operation *op, struct write *w,
+                                          const struct coordinator_doc *d, struct error *err) {
   return local_put(&sh->node, w, COORDINATORS_NS, coordinator_doc_make(op->arena, d), err);
 }
 
@@ -37,8 +37,8 @@ bool decision_begin(struct operation *op, struct shard *sh, const struct coordin
          write_commit(op, w, err);
 }
 
-static bool settle_own_task(struct shard *sh, struct operation *op, struct write *w, const struct coordinator_doc *d,
-                            int64_t orphans, struct error *err) {
+[[nodiscard]] static bool settle_own_task(struct shard *sh, struct operation *op, struct write *w,
+                                          const struct coordinator_doc *d, int64_t orphans, struct error *err) {
   struct range_deletion_doc task;
   bson_value_t id = value_uuid(d->id);
   if (d->decision == DECISION_ABORTED) return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &id, err);
@@ -58,8 +58,8 @@ static void announce_last_chunk(struct arena *a, struct shard *sh, struct write 
   change_announce(write_changes(w), "migrateLastChunkFromShard", d->collection, d->ns, about);
 }
 
-static bool write_decision(struct operation *op, struct shard *sh, const struct coordinator_doc *d, int64_t orphans,
-                           struct error *err) {
+[[nodiscard]] static bool write_decision(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
+                                         int64_t orphans, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   bson_value_t id = value_uuid(d->id);
   write_atomic(w);
@@ -83,7 +83,8 @@ bool decision_write(struct operation *op, struct shard *sh, struct coordinator_d
 
 // --- Determining the decision ---
 
-static bool raise_version(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
+[[nodiscard]] static bool raise_version(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
+                                        struct error *err) {
   bson_t *cmd = doc_of_int32(op->arena, "_configsvrEnsureChunkVersionIsGreaterThan", 1);
   BSON_APPEND_DOCUMENT(cmd, "minKey", d->min);
   BSON_APPEND_DOCUMENT(cmd, "maxKey", d->max);

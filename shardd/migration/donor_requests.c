@@ -19,7 +19,8 @@ static const bson_t *keep_doc(struct arena *a, const bson_t *body, const char *n
   return doc_doc(body, name, &view) ? doc_copy(a, &view) : NULL;
 }
 
-static bool parse_request(const struct request *r, struct arena *a, struct move_request *out, struct error *err) {
+[[nodiscard]] static bool parse_request(const struct request *r, struct arena *a, struct move_request *out,
+                                        struct error *err) {
   const char *to;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   if (!namespace_valid(r->coll, err) || !request_required_str(r, "toShard", &to, err)) return false;
@@ -59,7 +60,8 @@ static struct migration_donor *start_donor(struct shard *sh, struct arena *a, co
 
 // Returns the running migration if it has the same request, so that both commands share its result. Otherwise starts a
 // new one.
-static struct migration_donor *join_or_start(struct shard *sh, const struct request *r, struct error *err) {
+[[nodiscard]] static struct migration_donor *join_or_start(struct shard *sh, const struct request *r,
+                                                           struct error *err) {
   struct arena *a = arena_new();
   struct move_request request;
   if (!parse_request(r, a, &request, err)) {
@@ -79,7 +81,7 @@ static struct migration_donor *join_or_start(struct shard *sh, const struct requ
   return start_donor(sh, a, &request);
 }
 
-static bool await_end(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool await_end(struct operation *op, struct migration_donor *d, struct error *err) {
   WAITING(op, work, "{detail}", .detail = "the end of the migration", .job = &d->trace);
   while (!d->done)
     if (!event_wait(op, &d->ended, err)) return false;
@@ -88,7 +90,7 @@ static bool await_end(struct operation *op, struct migration_donor *d, struct er
 
 // Answers a request to move a range to this shard itself. A migration whose client has left could still take the range
 // away (rule F1), so the reply waits for it. The sender must then look up the owner again.
-static bool await_running(struct request *r, struct error *err) {
+[[nodiscard]] static bool await_running(struct request *r, struct error *err) {
   struct migration_donor *d = shard_of(r)->migrations->donor;
   if (!d || !r->coll || strcmp(d->request.ns, r->coll) != 0) return true;
   d->refs++;
@@ -97,7 +99,7 @@ static bool await_running(struct request *r, struct error *err) {
   return ok;
 }
 
-static bool move_range(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool move_range(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!shard_wait_recovered(r->op, sh, err)) return false;
   if (!strcmp(doc_str(r->body, "toShard", ""), sh->name)) return await_running(r, err);
@@ -114,7 +116,7 @@ static bool move_range(struct request *r, bson_t *reply, struct error *err) {
 
 // --- what the recipient fetches ---
 
-static struct migration_donor *donor_of(struct request *r, struct error *err) {
+[[nodiscard]] static struct migration_donor *donor_of(struct request *r, struct error *err) {
   struct migration_donor *d = shard_of(r)->migrations->donor;
   if (!d || !d->cloner || !r->coll || strcmp(d->request.ns, r->coll) != 0)
     return error_null(err, ERR_NotYetInitialized, "No active migrations were found");
@@ -126,8 +128,8 @@ static struct migration_donor *donor_of(struct request *r, struct error *err) {
   return d;
 }
 
-static bool fetch(struct request *r, bson_t *reply, struct error *err,
-                  bool (*from)(struct operation *, struct cloner *, bson_t *, struct error *)) {
+[[nodiscard]] static bool fetch(struct request *r, bson_t *reply, struct error *err,
+                                bool (*from)(struct operation *, struct cloner *, bson_t *, struct error *)) {
   struct migration_donor *d = donor_of(r, err);
   if (!d) return false;
   d->refs++;
@@ -139,21 +141,21 @@ static bool fetch(struct request *r, bson_t *reply, struct error *err,
   return ok;
 }
 
-static bool migrate_clone(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool migrate_clone(struct request *r, bson_t *reply, struct error *err) {
   return fetch(r, reply, err, cloner_clone);
 }
 
-static bool transfer_mods(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool transfer_mods(struct request *r, bson_t *reply, struct error *err) {
   return fetch(r, reply, err, cloner_mods);
 }
 
-static bool next_session_mods(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool next_session_mods(struct request *r, bson_t *reply, struct error *err) {
   return fetch(r, reply, err, cloner_sessions);
 }
 
 // Replies with the collection's {uuid, options, indexes: [specs], shardKey}, from which a recipient creates its own
 // copy.
-static bool collection_info(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool collection_info(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const struct collection *c = r->coll ? store_collection(sh->node.store, r->coll) : NULL;
   if (!c || c->dropped) return error_set(err, ERR_NamespaceNotFound, "Collection %s not found", r->coll ? r->coll : "");
@@ -163,7 +165,7 @@ static bool collection_info(struct request *r, bson_t *reply, struct error *err)
 
 // Replies with a migration's `decision`: "none" if it is undecided, "committed", "aborted", or "forgotten" if it has no
 // coordinator document.
-static bool migration_decision(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool migration_decision(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   uint8_t id[16];
   const bson_t *doc;
@@ -175,7 +177,7 @@ static bool migration_decision(struct request *r, bson_t *reply, struct error *e
   return true;
 }
 
-static bool join_migrations(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool join_migrations(struct request *r, bson_t *reply, struct error *err) {
   struct migrations *m = shard_of(r)->migrations;
   WAITING(r->op, work, "{detail}", .detail = "the end of a migration");
   while (m->donor || m->recipient)

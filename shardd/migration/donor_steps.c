@@ -53,7 +53,7 @@ enum {
 
 // --- step 1 ---
 
-static bool accept_request(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool accept_request(struct operation *op, struct migration_donor *d, struct error *err) {
   log_info("MIGRATE", "Starting chunk migration donation",
            "namespace:s migrationId:s fromShard:s toShard:s min:b max:b", d->request.ns, d->id_text, d->sh->name,
            d->request.to, d->request.min, d->request.max);
@@ -63,8 +63,8 @@ static bool accept_request(struct operation *op, struct migration_donor *d, stru
 
 // --- step 2 ---
 
-static bool check_collection(struct operation *op, struct migration_donor *d, const struct routing *r,
-                             struct error *err) {
+[[nodiscard]] static bool check_collection(struct operation *op, struct migration_donor *d, const struct routing *r,
+                                           struct error *err) {
   if (!placement_check_tracked(op->arena, d->sh, r, &d->request.generation, err)) return false;
   if (!r->collection.allow_migrations || !r->collection.permit_migrations)
     return error_set(err, ERR_ConflictingOperationInProgress,
@@ -74,7 +74,7 @@ static bool check_collection(struct operation *op, struct migration_donor *d, co
 }
 
 // Waits for earlier deletions in the range, because the clone could not tell their orphans from owned documents.
-static bool wait_for_own_deletions(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool wait_for_own_deletions(struct operation *op, struct migration_donor *d, struct error *err) {
   struct key min = bound_key(op->arena, d->doc.min), max = bound_end(op->arena, d->doc.max);
   bool timed_out;
   AWAITING_DELETION(op, d->request.ns);
@@ -86,7 +86,8 @@ static bool wait_for_own_deletions(struct operation *op, struct migration_donor 
                    "Failed to start new migration - a conflicting range deletion is still pending");
 }
 
-static bool check_size(struct operation *op, struct migration_donor *d, struct collection *c, struct error *err) {
+[[nodiscard]] static bool check_size(struct operation *op, struct migration_donor *d, struct collection *c,
+                                     struct error *err) {
   if (d->request.force_jumbo || d->unsharded) return true;
   struct collection_stats stats;
   collection_stats(c, &stats);
@@ -106,21 +107,23 @@ static bool check_size(struct operation *op, struct migration_donor *d, struct c
 
 // Gives an unsharded collection a shard key, which the capture and the range deletion need. Its orphans are deleted
 // without the usual delay, because they would prevent the collection from moving back.
-static bool prepare_unsharded(struct operation *op, struct migration_donor *d, const struct routing *r,
-                              struct error *err) {
+[[nodiscard]] static bool prepare_unsharded(struct operation *op, struct migration_donor *d, const struct routing *r,
+                                            struct error *err) {
   if (!r->collection.unsplittable) return true;
   d->delete_now = d->unsharded = true;
   return local_collection_set_shard_key(op, d->sh, d->request.ns, r->collection.uuid, r->collection.key, err);
 }
 
-static struct collection *local_collection(struct migration_donor *d, const struct routing *r, struct error *err) {
+[[nodiscard]] static struct collection *local_collection(struct migration_donor *d, const struct routing *r,
+                                                         struct error *err) {
   struct collection *c = store_collection(d->sh->node.store, d->request.ns);
   if (c && !memcmp(c->uuid, r->collection.uuid, 16)) return c;
   return error_null(err, ERR_NamespaceNotFound,
                     "The collection was not found locally even though it is marked as sharded.");
 }
 
-static bool prepare_range(struct operation *op, struct migration_donor *d, const struct routing *r, struct error *err) {
+[[nodiscard]] static bool prepare_range(struct operation *op, struct migration_donor *d, const struct routing *r,
+                                        struct error *err) {
   d->delete_now = d->request.wait_for_delete;
   if (!check_collection(op, d, r, err) || !prepare_unsharded(op, d, r, err)) return false;
   struct collection *c = local_collection(d, r, err);
@@ -140,7 +143,7 @@ static bool prepare_range(struct operation *op, struct migration_donor *d, const
 
 // MongoDB's donor looks for the recipient's primary before it stores anything. A failed search therefore leaves no decision
 // whose delivery would need a second search.
-static bool find_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool find_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!realistic_failures) return true;
   const char *host;
   struct replica_set *set = shard_registry_get(op, d->sh->shards, d->request.to, err);
@@ -149,7 +152,7 @@ static bool find_recipient(struct operation *op, struct migration_donor *d, stru
   return true;
 }
 
-static bool prepare(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool prepare(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
   if (!frozen_await_config(op, d->sh->node.remotes, d->sh->config, false, err)) return false;
   // Update the shard registry first, because the recipient's name may now belong to another replica set.
@@ -175,7 +178,7 @@ static void name_migration(struct migration_donor *d) {
   d->doc.recipient = d->request.to;
 }
 
-static bool start_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool start_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
   struct shard *sh = d->sh;
   struct shard_list to = {.names = &d->request.to, .n = 1};
   if (!retry_records_send_earlier(op, sh, d->request.ns, d->doc.collection, &to, err)) return false;
@@ -215,7 +218,7 @@ static void start_tally(struct migration_donor *d, struct collection *c, const s
       c, &(struct tally_spec){.includes = is_in_range, .ctx = d, .index = scan_all ? NULL : i, .range = d->keys});
 }
 
-static bool start_clone(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool start_clone(struct operation *op, struct migration_donor *d, struct error *err) {
   name_migration(d);
   donor_log(op, d, "moveChunk.start");
   d->documents_written = true; // An interrupted write can still take effect.
@@ -246,7 +249,7 @@ static void count_time(struct operation *op, struct migration_donor *d, int step
   d->step_began_ms = loop_now_ms(op->loop);
 }
 
-static bool commit_on_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool commit_on_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
   const char *reason = arena_printf(op->arena, "{ moveChunk: \"%s\", fromShard: \"%s\", toShard: \"%s\" }",
                                     d->request.ns, d->sh->name, d->request.to);
   if (!long_writes_await(op, d->sh, d->request.ns, err)) return false;
@@ -319,7 +322,7 @@ static void send_decision(struct operation *op, struct migration_donor *d) {
            d->request.ns, d->id_text, &err);
 }
 
-static bool wait_for_deletion(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool wait_for_deletion(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!d->request.wait_for_delete) return true;
   remove_coordinator_doc(op, d);
   log_info("MIGRATE", "Waiting for migration cleanup after chunk commit", "namespace:s migrationId:s range:s",
@@ -361,7 +364,8 @@ static void end_branch(struct operation *op, size_t i, void *ctx) {
 
 // Stores the decision and sends it to the recipient in parallel. This is safe because the config server has already
 // decided. If the local write is lost, the next primary finds the same decision and sends it again.
-static bool end_committed(struct operation *op, struct migration_donor *d, int64_t began, struct error *err) {
+[[nodiscard]] static bool end_committed(struct operation *op, struct migration_donor *d, int64_t began,
+                                        struct error *err) {
   struct commit_end e = {.d = d, .began = began};
   donor_log_commit(op, d); // queued for a background write
   op_parallel(op, 2, end_branch, &e);
@@ -371,7 +375,7 @@ static bool end_committed(struct operation *op, struct migration_donor *d, int64
   return e.written ? false : error_prefix(err, "The migration is committed, but its decision could not be written");
 }
 
-static bool commit_on_config(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool commit_on_config(struct operation *op, struct migration_donor *d, struct error *err) {
   int64_t began = loop_now_ms(op->loop);
   // The owner changes only while writes are blocked, and only once.
   INVARIANT(d->in_section && d->documents_written && d->doc.decision == DECISION_NONE);
@@ -423,12 +427,12 @@ static void handle_failure(struct operation *op, struct migration_donor *d, cons
 
 // The recipient fails if it requests changes after the donor's capture has ended. The client must get that cause, with its
 // code, whichever of the two shards notices it first. Returns false.
-static bool step_failed(const struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool step_failed(const struct migration_donor *d, struct error *err) {
   if (d->cloner && !d->commit_begun) (void)capture_ok(cloner_capture(d->cloner), err);
   return false;
 }
 
-static bool run_steps(struct operation *op, struct migration_donor *d, struct error *err) {
+[[nodiscard]] static bool run_steps(struct operation *op, struct migration_donor *d, struct error *err) {
   static bool (*const steps[MOVE_STEPS])(struct operation *, struct migration_donor *, struct error *) = {
       accept_request, prepare, start_clone, donor_catch_up, commit_on_recipient, commit_on_config};
   COORDINATED_WORK(op, "migration", d->request.ns);

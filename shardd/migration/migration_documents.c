@@ -53,7 +53,7 @@ static void read_lsid(struct reader *r, uint8_t out[16]) {
   if (!(doc_doc(r->doc, "lsid", &view) && doc_uuid(&view, "id", out)) && !r->missing) r->missing = "lsid";
 }
 
-static bool reader_end(const struct reader *r, const char *what, struct error *err) {
+[[nodiscard]] static bool reader_end(const struct reader *r, const char *what, struct error *err) {
   if (!r->missing) return true;
   return error_set(err, ERR_NoSuchKey, "Missing or invalid field '%s' in %s %s", r->missing, what,
                    doc_text(r->a, r->doc));

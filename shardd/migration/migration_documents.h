@@ -27,7 +27,8 @@ struct coordinator_doc {
   enum decision decision;
 };
 const bson_t *coordinator_doc_make(struct arena *a, const struct coordinator_doc *d);
-bool coordinator_doc_parse(struct arena *a, const bson_t *doc, struct coordinator_doc *out, struct error *err);
+[[nodiscard]] bool coordinator_doc_parse(struct arena *a, const bson_t *doc, struct coordinator_doc *out,
+                                         struct error *err);
 
 // The recipient keeps this document from the adoption of the range until the donor releases its critical section.
 struct recipient_doc {
@@ -39,7 +40,8 @@ struct recipient_doc {
   int64_t txn_number;
 };
 const bson_t *recipient_doc_make(struct arena *a, const struct recipient_doc *d);
-bool recipient_doc_parse(struct arena *a, const bson_t *doc, struct recipient_doc *out, struct error *err);
+[[nodiscard]] bool recipient_doc_parse(struct arena *a, const bson_t *doc, struct recipient_doc *out,
+                                       struct error *err);
 
 // A range whose documents this shard must delete once `pending` is cleared. Both the donor and the recipient store one.
 struct range_deletion_doc {
@@ -56,6 +58,7 @@ struct range_deletion_doc {
   uint64_t left_at;  // not stored; a cluster time at which this shard had donated the range; 0 = it never owned it
 };
 const bson_t *range_deletion_doc_make(struct arena *a, const struct range_deletion_doc *d);
-bool range_deletion_doc_parse(struct arena *a, const bson_t *doc, struct range_deletion_doc *out, struct error *err);
+[[nodiscard]] bool range_deletion_doc_parse(struct arena *a, const bson_t *doc, struct range_deletion_doc *out,
+                                            struct error *err);
 
 #endif

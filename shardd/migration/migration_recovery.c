@@ -68,7 +68,8 @@ bool migration_decide_all_of(struct operation *op, struct shard *sh, const char 
   return true;
 }
 
-static bool finish_one(struct operation *op, struct shard *sh, const struct coordinator_doc *d, struct error *err) {
+[[nodiscard]] static bool finish_one(struct operation *op, struct shard *sh, const struct coordinator_doc *d,
+                                     struct error *err) {
   // The refresh decides it, and refreshes do not overlap.
   if (d->decision == DECISION_NONE) return metadata_refresh(op, sh->metadata, d->ns, err);
   if (!decision_deliver(op, sh, d, err)) return false;
@@ -79,7 +80,8 @@ static bool finish_one(struct operation *op, struct shard *sh, const struct coor
 }
 
 // Advances each unfinished migration by one step. Sets *left to the number that were unfinished at the start.
-static bool finish_round(struct operation *op, struct shard *sh, const char *ns, size_t *left, struct error *err) {
+[[nodiscard]] static bool finish_round(struct operation *op, struct shard *sh, const char *ns, size_t *left,
+                                       struct error *err) {
   struct coordinator_doc *docs;
   size_t n = unfinished(op, sh, ns, &docs);
   bool ok = true;
@@ -125,7 +127,7 @@ static bool collect_staged(void *ctx, struct collection *c) {
   return true;
 }
 
-static bool drop_staged(struct operation *op, struct shard *sh, struct error *err) {
+[[nodiscard]] static bool drop_staged(struct operation *op, struct shard *sh, struct error *err) {
   enum { AT_ONCE = 64 };
   struct staged s = {.op = op, .sh = sh, .cap = AT_ONCE};
   s.uuids = arena_alloc(op->arena, AT_ONCE * sizeof *s.uuids);
@@ -145,7 +147,7 @@ static bool drop_staged(struct operation *op, struct shard *sh, struct error *er
 
 // Removes the pending range deletions of incoming migrations that have failed. recipient_unstage() checks for an
 // adoption again after it has waited for the namespace, because the adoption's entry may not have been applied yet.
-static bool drop_tasks(struct operation *op, struct shard *sh, struct error *err) {
+[[nodiscard]] static bool drop_tasks(struct operation *op, struct shard *sh, struct error *err) {
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, RANGE_DELETIONS_NS, arena_bson(op->arena), NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) {

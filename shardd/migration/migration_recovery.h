@@ -13,19 +13,19 @@
 
 // Determines and stores the decision of each undecided migration of `ns`, except a running one. The namespace's refresh
 // calls it, so calls for one namespace do not overlap. Fails if the config server is unavailable or the write fails.
-bool migration_decide_all_of(struct operation *op, struct shard *sh, const char *ns, struct error *err);
+[[nodiscard]] bool migration_decide_all_of(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 
 // Restores the critical sections from their documents. Call it during the step-up, before the member serves as primary.
 void migration_restore_sections(struct shard *sh);
 
 // Drops the staged files and pending range deletions of failed incoming migrations. If a range is adopted, resumes the
 // wait for its decision in the background.
-bool migration_recover_received(struct operation *op, struct shard *sh, struct error *err);
+[[nodiscard]] bool migration_recover_received(struct operation *op, struct shard *sh, struct error *err);
 
 // Starts a fiber that recovers all unfinished migrations. It retries until it succeeds or the member steps down.
 void migration_recover_soon(struct shard *sh);
 
 // Decides the earlier outgoing migrations of `ns` and delivers their decisions. A new one must not start if this fails.
-bool migration_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err);
+[[nodiscard]] bool migration_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 
 #endif

@@ -45,11 +45,12 @@ void migrations_free(struct migrations *m); // Accepts NULL.
 bool migrations_running(const struct migrations *m, const char *ns);
 
 // Checks that a migration of `ns` may start now. Fails with ConflictingOperationInProgress, which names the conflict.
-bool migrations_may_start(const struct migrations *m, const char *ns, struct error *err);
+[[nodiscard]] bool migrations_may_start(const struct migrations *m, const char *ns, struct error *err);
 
 // Prevents migrations of `ns` until migrations_release(), and waits for a running one. If `interrupt` is set, kills that
 // migration unless it is in its critical section. A failed call needs no release.
-bool migrations_hold(struct operation *op, struct migrations *m, const char *ns, bool interrupt, struct error *err);
+[[nodiscard]] bool migrations_hold(struct operation *op, struct migrations *m, const char *ns, bool interrupt,
+                                   struct error *err);
 void migrations_release(struct migrations *m, const char *ns);
 
 // Returns a step's description for currentOp (operation.about), in op's arena. A bound is NULL if it is not known yet.

@@ -88,30 +88,32 @@ void recipient_resume(struct operation *op, void *recipient);
 
 // Handles the donor's decision, even if the migration is not running here. Succeeds only if no adopted range of this
 // migration still awaits the decision. The donor must retry after an error.
-bool migration_release(struct operation *op, struct shard *sh, const char *ns, const char *session_id,
-                       const uint8_t id[16], enum decision decision, struct error *err);
+[[nodiscard]] bool migration_release(struct operation *op, struct shard *sh, const char *ns, const char *session_id,
+                                     const uint8_t id[16], enum decision decision, struct error *err);
 
 // --- recipient_collection.c ---
 
 // Fetches the collection's UUID, options and indexes from the donor into r->collection and r->plan.
-bool recipient_learn_collection(struct operation *op, struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_learn_collection(struct operation *op, struct migration_recipient *r, struct error *err);
 // Creates the collection from r->plan, or checks that the existing collection matches it.
-bool recipient_prepare_collection(struct operation *op, struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_prepare_collection(struct operation *op, struct migration_recipient *r, struct error *err);
 // Returns the local collection without taking a reference. Returns NULL and sets err if it has been dropped.
-struct collection *recipient_collection(const struct migration_recipient *r, struct error *err);
+[[nodiscard]] struct collection *recipient_collection(const struct migration_recipient *r, struct error *err);
 // Sets the error for a dropped collection. Returns false.
-bool recipient_collection_gone(const struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_collection_gone(const struct migration_recipient *r, struct error *err);
 
 // --- recipient_transfer.c ---
 
 // Creates the staged file and a pending range deletion.
-bool recipient_stage(struct operation *op, struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_stage(struct operation *op, struct migration_recipient *r, struct error *err);
 // Copies the range's documents from the donor into the staged file.
-bool recipient_clone(struct operation *op, struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_clone(struct operation *op, struct migration_recipient *r, struct error *err);
 // Fetches and applies changes until the donor has no more. Sets *fetched to the number of documents.
-bool recipient_mods(struct operation *op, struct migration_recipient *r, int64_t *fetched, struct error *err);
+[[nodiscard]] bool recipient_mods(struct operation *op, struct migration_recipient *r, int64_t *fetched,
+                                  struct error *err);
 // Like recipient_mods(), but also copies new records of retryable writes. It is used before the critical section.
-bool recipient_follow(struct operation *op, struct migration_recipient *r, int64_t *fetched, struct error *err);
+[[nodiscard]] bool recipient_follow(struct operation *op, struct migration_recipient *r, int64_t *fetched,
+                                    struct error *err);
 
 // --- recipient_ids.c ---
 
@@ -121,8 +123,8 @@ void recipient_ids_note(struct migration_recipient *r, const struct collection *
 void recipient_put_applied(struct migration_recipient *r, struct collection *c, const struct change *put);
 // Checks the noted values again, and fails with DuplicateKey if a conflict remains. If the other document is an orphan,
 // adds its deletion to `w` instead. `w` is the adoption's write, and it must hold the exclusive namespace lock.
-bool recipient_ids_unique(struct operation *op, struct migration_recipient *r, struct write *w, struct collection *c,
-                          struct error *err);
+[[nodiscard]] bool recipient_ids_unique(struct operation *op, struct migration_recipient *r, struct write *w,
+                                        struct collection *c, struct error *err);
 void recipient_ids_free(struct migration_recipient *r);
 // Return the record id of a staged document with this index key or `_id`, or 0 if there is none.
 int64_t recipient_staged_rid(const struct migration_recipient *r, struct collection *c, const struct index *i,
@@ -133,14 +135,15 @@ int64_t recipient_staged_rid_of_id(const struct migration_recipient *r, struct c
 // --- recipient_records.c ---
 
 // Fetches and stores the records of retryable writes that the donor has not sent yet.
-bool recipient_records(struct operation *op, struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_records(struct operation *op, struct migration_recipient *r, struct error *err);
 struct record_list {
   const bson_t **docs;
   size_t n, cap, bytes;
 };
 void records_cleanup(struct record_list *l); // Frees the array. The documents live in the operation's arena.
 // Collects the remaining records for the adoption. If they would make its log entry too large, stores some in advance.
-bool records_collect(struct operation *op, struct migration_recipient *r, struct record_list *l, struct error *err);
+[[nodiscard]] bool records_collect(struct operation *op, struct migration_recipient *r, struct record_list *l,
+                                   struct error *err);
 // Adds the records to the write.
 void records_add(struct write *w, const struct collection *c, const struct record_list *l);
 
@@ -148,15 +151,15 @@ void records_add(struct write *w, const struct collection *c, const struct recor
 
 // Enters the critical section, fetches the last changes and records, and activates the staged file in one log entry. The
 // donor must be blocking writes. After a success, the section lasts until the decision.
-bool recipient_adopt(struct operation *op, struct migration_recipient *r, struct error *err);
+[[nodiscard]] bool recipient_adopt(struct operation *op, struct migration_recipient *r, struct error *err);
 // Removes the documents of the recipient and of its critical section. The same log entry removes the range deletion after
 // a commit, or makes it ready after an abort.
-bool recipient_settle(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
-                      enum decision decision, struct error *err);
+[[nodiscard]] bool recipient_settle(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
+                                    enum decision decision, struct error *err);
 // Drops the staged file and the pending range deletion. `file` is 0 if no file is known. Fails with
 // ConflictingOperationInProgress if the range is adopted and awaits the decision.
-bool recipient_unstage(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
-                       const uint8_t collection[16], uint32_t file, struct error *err);
+[[nodiscard]] bool recipient_unstage(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
+                                     const uint8_t collection[16], uint32_t file, struct error *err);
 // Returns true if this migration's range is adopted and awaits the decision.
 bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]);
 

@@ -22,7 +22,8 @@ static const char *section_reason(struct arena *a, const struct migration_recipi
   return arena_printf(a, "{ recvChunk: \"%s\", fromShard: \"%s\" }", r->ns, r->from_shard);
 }
 
-static bool put_documents(struct operation *op, struct migration_recipient *r, struct write *w, struct error *err) {
+[[nodiscard]] static bool put_documents(struct operation *op, struct migration_recipient *r, struct write *w,
+                                        struct error *err) {
   struct node *n = &r->sh->node;
   struct arena *a = op->arena;
   struct recipient_doc doc = {.ns = r->ns,
@@ -43,7 +44,7 @@ static bool put_documents(struct operation *op, struct migration_recipient *r, s
 }
 
 // A document that was deleted to free a unique key must have been sent again, or reported as deleted.
-static bool check_none_displaced(const struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool check_none_displaced(const struct migration_recipient *r, struct error *err) {
   if (!r->displaced || !map_count(r->displaced)) return true;
   return error_set(err, ERR_DuplicateKey,
                    "%zu documents of the range have the same key as another document in a unique index of %s; run "
@@ -51,8 +52,8 @@ static bool check_none_displaced(const struct migration_recipient *r, struct err
                    map_count(r->displaced), r->ns, r->from_shard);
 }
 
-static bool write_adoption(struct operation *op, struct migration_recipient *r, const struct record_list *l,
-                           struct error *err) {
+[[nodiscard]] static bool write_adoption(struct operation *op, struct migration_recipient *r,
+                                         const struct record_list *l, struct error *err) {
   struct write *w = write_begin(op, r->sh->node.repl);
   while (!write_lock_namespace(w, r->ns, true))
     if (!write_wait(op, w, err)) return false;
@@ -83,8 +84,8 @@ bool recipient_adopt(struct operation *op, struct migration_recipient *r, struct
 
 // --- the donor's decision ---
 
-static bool settle_task(struct operation *op, struct shard *sh, struct write *w, const uint8_t id[16],
-                        enum decision decision, struct error *err) {
+[[nodiscard]] static bool settle_task(struct operation *op, struct shard *sh, struct write *w, const uint8_t id[16],
+                                      enum decision decision, struct error *err) {
   struct range_deletion_doc task;
   bson_value_t key = value_uuid(id);
   if (decision == DECISION_COMMITTED) return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &key, err);

@@ -9,16 +9,16 @@
 #include "shardd/ddl/local_collection.h"
 #include "shardd/peer.h"
 
-static bool ask_donor(struct operation *op, struct migration_recipient *r, struct collection_plan *plan,
-                      struct error *err) {
+[[nodiscard]] static bool ask_donor(struct operation *op, struct migration_recipient *r, struct collection_plan *plan,
+                                    struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_shardsvrCollectionInfo", r->ns);
   const bson_t *info;
   return peer_call(op, r->sh, r->from_shard, "admin", cmd, PEER_TIMEOUT_MS, true, &info, err) &&
          collection_plan_parse(op->arena, r->ns, info, plan, err);
 }
 
-static bool other_uuid(struct operation *op, const struct migration_recipient *r, const struct collection *c,
-                       struct error *err) {
+[[nodiscard]] static bool other_uuid(struct operation *op, const struct migration_recipient *r,
+                                     const struct collection *c, struct error *err) {
   char ours[37], theirs[37];
   uuid_text(c->uuid, ours);
   uuid_text(r->collection, theirs);
@@ -68,8 +68,8 @@ static bool is_empty(const struct collection *c) {
 }
 
 // Asks the database's primary shard whether it is changing the collection's indexes on all shards.
-static bool indexes_are_changing(struct operation *op, const struct migration_recipient *r, bool *changing,
-                                 struct error *err) {
+[[nodiscard]] static bool indexes_are_changing(struct operation *op, const struct migration_recipient *r,
+                                               bool *changing, struct error *err) {
   struct database_type db;
   const bson_t *reply;
   bool exists;
@@ -84,7 +84,7 @@ static bool indexes_are_changing(struct operation *op, const struct migration_re
 }
 
 // Builds the donor's indexes, unless a dropIndexes that has not reached the donor yet explains why they are missing.
-static bool complete_indexes(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool complete_indexes(struct operation *op, struct migration_recipient *r, struct error *err) {
   struct ddl d = {.op = op, .node = &r->sh->node, .quiet = true};
   struct collection_plan *plan = arena_alloc(op->arena, sizeof *plan);
   struct create_indexes_result ignored;
@@ -96,8 +96,8 @@ static bool complete_indexes(struct operation *op, struct migration_recipient *r
   return bson_empty(plan->indexes) || ddl_create_indexes(&d, r->ns, plan->indexes, &ignored, err);
 }
 
-static bool compare_indexes(struct operation *op, const struct migration_recipient *r, const struct collection *c,
-                            struct error *err) {
+[[nodiscard]] static bool compare_indexes(struct operation *op, const struct migration_recipient *r,
+                                          const struct collection *c, struct error *err) {
   const char *missing = missing_index(r, c);
   if (!missing) return index_builds_await(op, &r->sh->node, r->collection, err);
   return error_set(err, ERR_IndexNotFound,

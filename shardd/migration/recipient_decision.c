@@ -13,7 +13,8 @@
 
 enum { ASK_TIMEOUT_MS = 5000 };
 
-static bool donor_is_shard(struct operation *op, const struct migration_recipient *r, bool *is, struct error *err) {
+[[nodiscard]] static bool donor_is_shard(struct operation *op, const struct migration_recipient *r, bool *is,
+                                         struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!catalog_load_shards(op, r->sh->config, &shards, &n, err)) return false;
@@ -23,7 +24,8 @@ static bool donor_is_shard(struct operation *op, const struct migration_recipien
 }
 
 // Sets *abandoned if the donor will never send the decision.
-static bool ask_donor(struct operation *op, struct migration_recipient *r, bool *abandoned, struct error *err) {
+[[nodiscard]] static bool ask_donor(struct operation *op, struct migration_recipient *r, bool *abandoned,
+                                    struct error *err) {
   const bson_t *reply;
   bson_t *cmd = ARENA_BCON(op->arena, "_shardsvrMigrationDecision", BCON_UTF8(r->ns), "uuid", BCON_UUID(r->id));
   *abandoned = false;
@@ -40,7 +42,7 @@ static bool ask_donor(struct operation *op, struct migration_recipient *r, bool 
   return true;
 }
 
-static bool ask_config(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool ask_config(struct operation *op, struct migration_recipient *r, struct error *err) {
   struct range_deletion_doc task;
   struct routing *routing;
   bool incremental;
@@ -57,7 +59,7 @@ static bool ask_config(struct operation *op, struct migration_recipient *r, stru
   return true;
 }
 
-static bool seek(struct operation *op, void *recipient, bool *more, struct error *err) {
+[[nodiscard]] static bool seek(struct operation *op, void *recipient, bool *more, struct error *err) {
   struct migration_recipient *r = recipient;
   bool abandoned;
   *more = false;

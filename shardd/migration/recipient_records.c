@@ -48,8 +48,8 @@ static void keep(struct arena *a, const bson_t *records, struct record_list *l) 
   }
 }
 
-static bool fetch(struct operation *op, struct migration_recipient *r, struct record_list *l, bool *more,
-                  struct error *err) {
+[[nodiscard]] static bool fetch(struct operation *op, struct migration_recipient *r, struct record_list *l, bool *more,
+                                struct error *err) {
   bson_t *cmd = arena_bson(op->arena), records;
   BSON_APPEND_UTF8(cmd, "_getNextSessionMods", r->ns);
   BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
@@ -61,7 +61,8 @@ static bool fetch(struct operation *op, struct migration_recipient *r, struct re
   return true;
 }
 
-static bool write_now(struct operation *op, struct migration_recipient *r, struct record_list *l, struct error *err) {
+[[nodiscard]] static bool write_now(struct operation *op, struct migration_recipient *r, struct record_list *l,
+                                    struct error *err) {
   const struct collection *c = recipient_collection(r, err);
   if (!c) return false;
   struct write *w = write_begin(op, r->sh->node.repl);
@@ -71,7 +72,7 @@ static bool write_now(struct operation *op, struct migration_recipient *r, struc
   return write_commit(op, w, err);
 }
 
-static bool fetch_step(struct operation *op, void *recipient, bool *more, struct error *err) {
+[[nodiscard]] static bool fetch_step(struct operation *op, void *recipient, bool *more, struct error *err) {
   struct record_list l __attribute__((cleanup(records_cleanup))) = {0};
   return write_admit(op, ((struct migration_recipient *)recipient)->sh->node.repl, err) &&
          fetch(op, recipient, &l, more, err) && (!l.n || write_now(op, recipient, &l, err));

@@ -23,17 +23,19 @@ static const char *const state_names[] = {
 
 // --- start ---
 
-static const bson_t *keep_doc(struct arena *a, const struct request *r, const char *name, struct error *err) {
+[[nodiscard]] static const bson_t *keep_doc(struct arena *a, const struct request *r, const char *name,
+                                            struct error *err) {
   bson_t view;
   return request_required_doc(r, name, &view, err) ? doc_copy(a, &view) : NULL;
 }
 
-static const char *keep_str(struct arena *a, const struct request *r, const char *name, struct error *err) {
+[[nodiscard]] static const char *keep_str(struct arena *a, const struct request *r, const char *name,
+                                          struct error *err) {
   const char *s;
   return request_required_str(r, name, &s, err) ? arena_strdup(a, s) : NULL;
 }
 
-static bool parse_start(const struct request *r, struct migration_recipient *x, struct error *err) {
+[[nodiscard]] static bool parse_start(const struct request *r, struct migration_recipient *x, struct error *err) {
   struct arena *a = x->arena;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   if (!namespace_valid(r->coll, err)) return false;
@@ -53,12 +55,12 @@ static bool parse_start(const struct request *r, struct migration_recipient *x, 
 }
 
 // An interrupted donor's abort can overtake its _recvChunkStart. Starting that migration would block the next one.
-static bool is_wanted(const struct migration_recipient *x, struct error *err) {
+[[nodiscard]] static bool is_wanted(const struct migration_recipient *x, struct error *err) {
   return memcmp(x->id, x->sh->migrations->called_off, sizeof x->id) != 0 ||
          error_set(err, ERR_Interrupted, "The donor has given up this migration");
 }
 
-static bool recv_chunk_start(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool recv_chunk_start(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!shard_wait_recovered(r->op, sh, err)) return false;
   struct migration_recipient *x = recipient_new(sh);
@@ -111,7 +113,7 @@ static struct migration_recipient *find(const struct request *r) {
 }
 
 // Also succeeds if the recipient is still copying after STATUS_WAIT_MS.
-static bool await_steady(struct operation *op, struct migration_recipient *x, struct error *err) {
+[[nodiscard]] static bool await_steady(struct operation *op, struct migration_recipient *x, struct error *err) {
   bool ok = true, timed_out = false;
   int64_t end = loop_now_ms(op->loop) + STATUS_WAIT_MS;
   WAITING(op, work, "{detail}", .detail = "the copy of the range", .job = &x->trace);
@@ -122,7 +124,7 @@ static bool await_steady(struct operation *op, struct migration_recipient *x, st
   return ok;
 }
 
-static bool recv_chunk_status(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool recv_chunk_status(struct request *r, bson_t *reply, struct error *err) {
   struct migration_recipient *x = find(r);
   bool waits = x && doc_bool(r->body, "waitForSteadyOrDone", false), ok = !waits || await_steady(r->op, x, err);
   if (waits) BSON_APPEND_BOOL(reply, "waited", true);
@@ -148,7 +150,7 @@ static void ask_commit(struct migration_recipient *x, const struct request *r) {
   event_signal(&x->changed);
 }
 
-static bool await_adoption(struct operation *op, struct migration_recipient *x, struct error *err) {
+[[nodiscard]] static bool await_adoption(struct operation *op, struct migration_recipient *x, struct error *err) {
   WAITING(op, work, "{detail}", .detail = "the adoption of the range", .job = &x->trace);
   // Invariant: a failure is reported before the cleanup has finished. The cleanup waits for transactions, which may
   // themselves be waiting for the donor's critical section.
@@ -157,7 +159,7 @@ static bool await_adoption(struct operation *op, struct migration_recipient *x, 
   return true;
 }
 
-static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *err) {
   struct migration_recipient *x = find(r);
   if (!x)
     return error_set(err, ERR_CommandFailed, "startCommit received commit request from a stale session %s",
@@ -178,7 +180,7 @@ static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *er
 
 // --- abort and release ---
 
-static bool recv_chunk_abort(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool recv_chunk_abort(struct request *r, bson_t *reply, struct error *err) {
   struct migration_recipient *x = find(r);
   if (x && !x->ended) recipient_interrupt(x);
   report(x, r->op->arena, reply);
@@ -186,7 +188,7 @@ static bool recv_chunk_abort(struct request *r, bson_t *reply, struct error *err
   return true;
 }
 
-static bool recv_chunk_release(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool recv_chunk_release(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const char *session, *decision_name;
   uint8_t id[16];

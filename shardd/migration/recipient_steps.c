@@ -41,7 +41,7 @@ enum {
 
 // Waits even if the collection does not exist here. A task for an earlier copy with the same UUID would delete the new
 // documents.
-static bool wait_for_deletions(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool wait_for_deletions(struct operation *op, struct migration_recipient *r, struct error *err) {
   struct range_deleter *d = r->sh->deleter;
   if (!recipient_learn_collection(op, r, err)) return false;
   if (!range_deleter_overlaps(d, r->collection, r->min_key, r->max_key, NULL)) return true;
@@ -69,7 +69,7 @@ static bool wait_for_deletions(struct operation *op, struct migration_recipient 
 }
 
 // Flushes a large clone at once. Otherwise the store might write it to disk while the critical section blocks writes.
-static bool clone_range(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool clone_range(struct operation *op, struct migration_recipient *r, struct error *err) {
   recipient_set_state(r, RECIPIENT_CLONE);
   if (!recipient_clone(op, r, err) || !recipient_records(op, r, err)) return false;
   if (r->cloned_bytes >= tunables.clone_flush_bytes) (void)store_snapshot(op, r->sh->node.store);
@@ -77,7 +77,7 @@ static bool clone_range(struct operation *op, struct migration_recipient *r, str
   return op_check(op, err) && throttle_await_copy(op, r->sh->node.repl, r->throttle, err);
 }
 
-static bool catch_up(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool catch_up(struct operation *op, struct migration_recipient *r, struct error *err) {
   recipient_set_state(r, RECIPIENT_CATCHUP);
   int64_t fetched;
   if (!recipient_follow(op, r, &fetched, err)) return false;
@@ -87,7 +87,7 @@ static bool catch_up(struct operation *op, struct migration_recipient *r, struct
   return true;
 }
 
-static bool stay_steady(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool stay_steady(struct operation *op, struct migration_recipient *r, struct error *err) {
   recipient_set_state(r, RECIPIENT_STEADY);
   while (!r->commit_asked) {
     bool timed_out = false;
@@ -101,7 +101,7 @@ static bool stay_steady(struct operation *op, struct migration_recipient *r, str
   return true;
 }
 
-static bool adopt(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool adopt(struct operation *op, struct migration_recipient *r, struct error *err) {
   if (!recipient_adopt(op, r, err)) return false;
   log_info("MIGRATE", "Migration commit succeeded flushing to secondaries", "namespace:s migrationId:s range:s", r->ns,
            r->id_text, range_text(op->arena, r->min, r->max));
@@ -136,7 +136,7 @@ static void decision_branch(struct operation *op, size_t i, void *ctx) {
     refresh_metadata(op, r->sh, r->ns);
 }
 
-static bool await_decision(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool await_decision(struct operation *op, struct migration_recipient *r, struct error *err) {
   while (r->decision == DECISION_NONE) {
     bool timed_out = false;
     if (!event_wait_for(op, &r->changed, DECISION_WAIT_MS, &timed_out, err) && !timed_out) return false;
@@ -181,7 +181,7 @@ static void show_step(struct operation *op, const struct migration_recipient *r,
   op->about = about;
 }
 
-static bool run_steps(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool run_steps(struct operation *op, struct migration_recipient *r, struct error *err) {
   static bool (*const steps[RECEIVE_STEPS])(struct operation *, struct migration_recipient *, struct error *) = {
       wait_for_deletions, recipient_prepare_collection, recipient_stage, clone_range, catch_up, stay_steady, adopt,
       await_decision};
@@ -291,7 +291,8 @@ void recipient_resume(struct operation *op, void *recipient) {
 // Handles the decision of a migration that is not running here. The donor deletes its coordinator document after a
 // successful reply, so no adopted range may remain. The barrier proves that this member is still the primary, and it
 // waits for an adoption that was proposed before the migration failed.
-static bool release_unknown(struct operation *op, struct shard *sh, const uint8_t id[16], struct error *err) {
+[[nodiscard]] static bool release_unknown(struct operation *op, struct shard *sh, const uint8_t id[16],
+                                          struct error *err) {
   memcpy(sh->migrations->called_off, id, sizeof sh->migrations->called_off);
   if (!repl_barrier(op, sh->node.repl, err)) return false;
   if (!migration_is_adopted(op, sh, id)) return true; // the decision is stored, or the range was never adopted

@@ -27,7 +27,7 @@ enum { CLONE_FETCHES = 6 }; // the batches in flight, so that writing and syncin
 
 // --- staging ---
 
-static bool write_stage(struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool write_stage(struct operation *op, struct migration_recipient *r, struct error *err) {
   struct shard *sh = r->sh;
   struct range_deletion_doc task = {.ns = r->ns,
                                     .donor = r->from_shard,
@@ -52,8 +52,8 @@ static bool write_stage(struct operation *op, struct migration_recipient *r, str
   return write_commit(op, w, err);
 }
 
-static const bson_t *fetch(struct operation *op, struct migration_recipient *r, const char *command,
-                           struct error *err) {
+[[nodiscard]] static const bson_t *fetch(struct operation *op, struct migration_recipient *r, const char *command,
+                                         struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, command, r->ns);
   BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
   const bson_t *reply = NULL;
@@ -102,19 +102,20 @@ struct writer {
   int64_t n, bytes;
 };
 
-static bool lock_namespace(struct writer *x, struct error *err) {
+[[nodiscard]] static bool lock_namespace(struct writer *x, struct error *err) {
   while (!write_lock_namespace(x->w, x->r->ns, false))
     if (!write_wait(x->op, x->w, err)) return false;
   return true;
 }
 
 // Fails if the collection or the staged file has been dropped, because the whole clone is then lost.
-static bool still_staged(const struct writer *x, struct error *err) {
+[[nodiscard]] static bool still_staged(const struct writer *x, struct error *err) {
   const struct range_file *f = x->c->dropped ? NULL : collection_file(x->c, x->r->file);
   return (f && f->state == FILE_STAGED) || recipient_collection_gone(x->r, err);
 }
 
-static bool writer_begin(struct writer *x, struct operation *op, struct migration_recipient *r, struct error *err) {
+[[nodiscard]] static bool writer_begin(struct writer *x, struct operation *op, struct migration_recipient *r,
+                                       struct error *err) {
   struct collection *c = recipient_collection(r, err);
   *x = (struct writer){.op = op, .r = r};
   if (!c) return false;
@@ -127,7 +128,7 @@ static bool writer_begin(struct writer *x, struct operation *op, struct migratio
 }
 
 // Commits the remaining changes if `ok` is true, and frees the writer.
-static bool writer_end(struct writer *x, bool ok, struct error *err) {
+[[nodiscard]] static bool writer_end(struct writer *x, bool ok, struct error *err) {
   if (!x->c) return false;
   ok = ok && write_commit(x->op, x->w, err);
   map_free(x->unique, NULL);
@@ -138,7 +139,7 @@ static bool writer_end(struct writer *x, bool ok, struct error *err) {
 }
 
 // Yields between two documents if a yield is due. It first proposes the changes so far.
-static bool writer_pause(struct writer *x, struct error *err) {
+[[nodiscard]] static bool writer_pause(struct writer *x, struct error *err) {
   if (!op_yield_due(x->op)) return true;
   return write_propose(x->w, err) && op_yield(x->op, err) && write_admit(x->op, x->r->sh->node.repl, err) &&
          lock_namespace(x, err);
@@ -147,7 +148,7 @@ static bool writer_pause(struct writer *x, struct error *err) {
 enum put { PUT_DONE, PUT_AGAIN, PUT_FAILED };
 
 // Waits until the staged file has everything that this writer has added.
-static bool writer_settle(struct writer *x, struct error *err) {
+[[nodiscard]] static bool writer_settle(struct writer *x, struct error *err) {
   if (!write_commit(x->op, x->w, err) || !lock_namespace(x, err)) return false;
   map_free(x->unique, NULL);
   x->unique = map_new();
@@ -200,7 +201,7 @@ static bool displace(struct writer *x, const struct index *i, struct key key, in
 }
 
 // Returns PUT_AGAIN if the caller must call writer_settle() first.
-static enum put displace_all(struct writer *x, const bson_t *doc, int64_t rid, struct error *err) {
+[[nodiscard]] static enum put displace_all(struct writer *x, const bson_t *doc, int64_t rid, struct error *err) {
   for (size_t n = 1; n < x->c->n_indexes; n++) {
     const struct index *i = x->c->indexes[n];
     struct index_keys keys;
@@ -229,8 +230,8 @@ static bool is_in_range(const struct writer *x, const bson_t *doc) {
          key_compare(at.key, bound_end(x->scratch, x->r->max)) < 0;
 }
 
-static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t *id, bool may_exist,
-                        struct error *err) {
+[[nodiscard]] static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t *id, bool may_exist,
+                                      struct error *err) {
   struct migration_recipient *r = x->r;
   if (!still_staged(x, err)) return PUT_FAILED;
   INVARIANT_SLOW(!shard_key_equal_patterns(x->c->shard_key, r->key_pattern) || is_in_range(x, doc));
@@ -253,7 +254,7 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
 }
 
 // Evaluates slow partial filters before try_put() needs their verdicts. Proposes before it yields.
-static bool decide_filters(struct writer *x, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool decide_filters(struct writer *x, const bson_t *doc, struct error *err) {
   struct budget budget;
   for (struct filter_job *job; (job = indexes_next_job(x->scratch, x->c, doc));) {
     work_yields(x->op, &budget, NULL, NULL);
@@ -262,7 +263,7 @@ static bool decide_filters(struct writer *x, const bson_t *doc, struct error *er
   return true;
 }
 
-static bool put_document(struct writer *x, const bson_t *doc, bool may_exist, struct error *err) {
+[[nodiscard]] static bool put_document(struct writer *x, const bson_t *doc, bool may_exist, struct error *err) {
   bson_value_t id;
   if (!doc_value(doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A document of the range has no _id");
   if (!decide_filters(x, doc, err)) return false;
@@ -276,7 +277,7 @@ static bool put_document(struct writer *x, const bson_t *doc, bool may_exist, st
 
 // --- the clone ---
 
-static bool write_array(struct writer *x, const bson_t *array, bool may_exist, struct error *err) {
+[[nodiscard]] static bool write_array(struct writer *x, const bson_t *array, bool may_exist, struct error *err) {
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     const bson_t *doc = ITER_DOC(&it);
     const bson_t *received = corrupt_if_requested(x->op->arena, doc);
@@ -286,7 +287,8 @@ static bool write_array(struct writer *x, const bson_t *array, bool may_exist, s
 }
 
 // Fetches and writes one batch. Sets *more if the donor has further batches.
-static bool clone_batch(struct operation *op, struct migration_recipient *r, bool *more, struct error *err) {
+[[nodiscard]] static bool clone_batch(struct operation *op, struct migration_recipient *r, bool *more,
+                                      struct error *err) {
   const bson_t *reply = r->first_batch ? r->first_batch : fetch(op, r, "_migrateClone", err);
   bson_t objects;
   r->first_batch = NULL;
@@ -307,7 +309,7 @@ struct clone {
   struct error error; // the first one
 };
 
-static bool clone_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool clone_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct clone *c = ctx;
   *more = !c->over && !c->error.code; // stop if another branch has finished or failed
   if (!*more) return true;
@@ -346,7 +348,7 @@ bool recipient_clone(struct operation *op, struct migration_recipient *r, struct
 // --- changes ---
 
 // Deletes the staged documents with this `_id`. In another file, the `_id` belongs to another document.
-static bool delete_staged(struct writer *x, const bson_value_t *id, struct error *err) {
+[[nodiscard]] static bool delete_staged(struct writer *x, const bson_value_t *id, struct error *err) {
   struct id_group group = id_group_open(x->scratch, x->c, id, x->r->file);
   struct scan_row row;
   while (id_group_next(&group, &row, err)) {
@@ -357,7 +359,7 @@ static bool delete_staged(struct writer *x, const bson_value_t *id, struct error
   return !err->code;
 }
 
-static bool delete_array(struct writer *x, const bson_t *array, struct error *err) {
+[[nodiscard]] static bool delete_array(struct writer *x, const bson_t *array, struct error *err) {
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     bson_value_t id;
     const bson_t *doc = ITER_DOC(&it);
@@ -373,12 +375,12 @@ static bool delete_array(struct writer *x, const bson_t *array, struct error *er
 }
 
 // A document that was deleted and inserted again must not keep its old position in a capped collection.
-static bool apply_deletions(struct writer *x, struct error *err) {
+[[nodiscard]] static bool apply_deletions(struct writer *x, struct error *err) {
   return !x->c->traits->capped || (write_commit(x->op, x->w, err) && lock_namespace(x, err));
 }
 
-static bool write_mods(struct operation *op, struct migration_recipient *r, const bson_t *reply, int64_t *n,
-                       struct error *err) {
+[[nodiscard]] static bool write_mods(struct operation *op, struct migration_recipient *r, const bson_t *reply,
+                                     int64_t *n, struct error *err) {
   bson_t deleted, reload;
   if (!doc_doc(reply, "deleted", &deleted) || !doc_doc(reply, "reload", &reload))
     return error_set(err, ERR_NoSuchKey, "_transferMods answered no deleted or reload");
@@ -397,7 +399,7 @@ struct mods {
   int64_t fetched; // the number of documents
 };
 
-static bool mods_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool mods_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct mods *m = ctx;
   const bson_t *reply = fetch(op, m->r, "_transferMods", err);
   if (!reply) return false;

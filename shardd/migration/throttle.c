@@ -15,8 +15,8 @@ const bson_t *throttle_read(struct arena *a, const bson_t *request) {
 }
 
 // Copies only `w`, because the provenance of a daemon's own write concern would skip the wait for a majority.
-static bool await_concern(struct operation *op, struct repl *r, const bson_t *given, int64_t timeout_ms,
-                          struct error *err) {
+[[nodiscard]] static bool await_concern(struct operation *op, struct repl *r, const bson_t *given, int64_t timeout_ms,
+                                        struct error *err) {
   bson_t *concern = arena_bson(op->arena);
   bson_iter_t w;
   struct error why = {0};

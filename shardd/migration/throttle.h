@@ -10,9 +10,10 @@
 // Returns the write concern of a request's `secondaryThrottle` in `a`, or NULL if the migration is not throttled.
 const bson_t *throttle_read(struct arena *a, const bson_t *request);
 // Waits until the applied entries satisfy `throttle`, which may be NULL. A timeout only causes a warning.
-bool throttle_await_batch(struct operation *op, struct repl *r, const bson_t *throttle, struct error *err);
+[[nodiscard]] bool throttle_await_batch(struct operation *op, struct repl *r, const bson_t *throttle,
+                                        struct error *err);
 // Waits until the applied entries satisfy `throttle`, and with realisticFailures until a majority has applied them. Fails
 // with WriteConcernFailed if one of these waits takes more than a minute.
-bool throttle_await_copy(struct operation *op, struct repl *r, const bson_t *throttle, struct error *err);
+[[nodiscard]] bool throttle_await_copy(struct operation *op, struct repl *r, const bson_t *throttle, struct error *err);
 
 #endif

@@ -105,7 +105,7 @@ void auto_split_wrote(struct auto_split *s, const struct collection *c, const bs
 
 // --- Splitting ---
 
-static bool read_policy(struct operation *op, struct auto_split *s, struct error *err) {
+[[nodiscard]] static bool read_policy(struct operation *op, struct auto_split *s, struct error *err) {
   if (s->asked_ms && loop_now_ms(op->loop) - s->asked_ms < POLICY_MS) return true;
   bson_t *ask = arena_bson(op->arena), *chunk_size = arena_bson(op->arena);
   const bson_t *reply, **docs;
@@ -122,8 +122,8 @@ static bool read_policy(struct operation *op, struct auto_split *s, struct error
   return true;
 }
 
-static bool order_split(struct operation *op, struct auto_split *s, const struct routing *r, const bson_t *min,
-                        const bson_t *max, const bson_t *at, struct error *err) {
+[[nodiscard]] static bool order_split(struct operation *op, struct auto_split *s, const struct routing *r,
+                                      const bson_t *min, const bson_t *max, const bson_t *at, struct error *err) {
   bson_t *cmd = arena_bson(op->arena);
   struct chunk_version v = chunk_map_version(r->chunks);
   BSON_APPEND_UTF8(cmd, "splitChunk", r->ns);
@@ -139,8 +139,8 @@ static bool order_split(struct operation *op, struct auto_split *s, const struct
 
 // Splits the chunk if it is larger than `limit`. Sets *bytes to its estimated size, or to 0 if it was split or cannot
 // be split.
-static bool cut_if_large(struct operation *op, struct auto_split *s, const struct routing *r, const struct chunk *chunk,
-                         int64_t limit, int64_t *bytes, struct error *err) {
+[[nodiscard]] static bool cut_if_large(struct operation *op, struct auto_split *s, const struct routing *r,
+                                       const struct chunk *chunk, int64_t limit, int64_t *bytes, struct error *err) {
   struct collection *c = store_collection_by_uuid(s->sh->node.store, r->collection.uuid);
   const bson_t *min, *max;
   struct collection_stats stats;

@@ -130,7 +130,7 @@ void tally_free(struct tally *t) {
 }
 
 // A scan fails if a range deletion removes one of its files. The tally then starts again with the remaining files.
-static bool restart(struct tally *t, struct error *err) {
+[[nodiscard]] static bool restart(struct tally *t, struct error *err) {
   struct collection *c = store_collection_by_uuid(t->store, t->watcher.collection);
   if (err->code != ERR_QueryPlanKilled || !c) return false;
   err->code = 0;
@@ -139,7 +139,7 @@ static bool restart(struct tally *t, struct error *err) {
   return true;
 }
 
-static bool count_next(struct tally *t, struct error *err) {
+[[nodiscard]] static bool count_next(struct tally *t, struct error *err) {
   struct scan_row row;
   if (!scan_next(t->scan, &row, err) || (!t->spec.index && row.rid >= t->first_new_rid)) {
     if (err->code) return restart(t, err);

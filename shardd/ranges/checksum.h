@@ -21,7 +21,7 @@ void checksum_append(bson_t *to, const char *field, struct checksum c);
 // Returns false if the field is absent.
 bool checksum_read(const bson_t *from, const char *field, struct checksum *out);
 // Returns true if the two are equal. Otherwise logs an error and fails with OperationFailed.
-bool checksum_verify(const char *ns, struct checksum donor, struct checksum recipient, struct error *err);
+[[nodiscard]] bool checksum_verify(const char *ns, struct checksum donor, struct checksum recipient, struct error *err);
 
 struct tally;
 
@@ -43,7 +43,7 @@ struct tally *tally_new_empty(struct collection *c, uint32_t file);
 void tally_free(struct tally *t); // Accepts NULL.
 
 // Reads documents for about `ms` milliseconds, or until the tally is complete. May yield.
-bool tally_advance(struct operation *op, struct tally *t, int64_t ms, struct error *err);
+[[nodiscard]] bool tally_advance(struct operation *op, struct tally *t, int64_t ms, struct error *err);
 bool tally_is_complete(const struct tally *t);
 struct checksum tally_checksum(const struct tally *t); // The tally must be complete.
 

@@ -32,7 +32,7 @@ enum {
   RETRY_MS = 20, // after an attempt that has met a commit
 };
 
-static bool give_up(struct error *err, const char *why) {
+[[nodiscard]] static bool give_up(struct error *err, const char *why) {
   return error_set(err, ERR_ConflictingOperationInProgress, "%s", why);
 }
 
@@ -55,7 +55,7 @@ bool file_merge_excluded(const struct shard *sh, const struct collection *c, uin
   return false;
 }
 
-static bool wait_quiet(struct operation *op, const struct file_merge *m, struct error *err) {
+[[nodiscard]] static bool wait_quiet(struct operation *op, const struct file_merge *m, struct error *err) {
   while (migrations_running(m->sh->migrations, m->ns))
     if (!op_sleep(op, QUIET_MS, err)) return false;
   return op_check(op, err);
@@ -63,7 +63,7 @@ static bool wait_quiet(struct operation *op, const struct file_merge *m, struct 
 
 // Returns the collection. The caller must hold its namespace lock. Fails with NULL if the collection or one of the
 // merge's files is gone, or if the collection has been renamed.
-static struct collection *collection_of(const struct file_merge *m, struct error *err) {
+[[nodiscard]] static struct collection *collection_of(const struct file_merge *m, struct error *err) {
   struct collection *c = store_collection_by_uuid(m->sh->node.store, m->collection);
   const char *why = !c || strcmp(c->ns, m->ns) != 0 ? "the collection was dropped or renamed" : NULL;
   for (size_t i = 0; !why && i < m->run.n; i++) {
@@ -77,7 +77,7 @@ static struct collection *collection_of(const struct file_merge *m, struct error
   return NULL;
 }
 
-static bool none_excluded(const struct file_merge *m, const struct collection *c, struct error *err) {
+[[nodiscard]] static bool none_excluded(const struct file_merge *m, const struct collection *c, struct error *err) {
   for (size_t i = 0; i < m->run.n; i++)
     if (file_merge_excluded(m->sh, c, m->run.files[i])) return give_up(err, "a part of the files moves or has moved");
   return true;
@@ -99,7 +99,7 @@ static bool same_definitions(const struct file_merge *m, const struct collection
   return true;
 }
 
-static bool stage(struct operation *op, struct file_merge *m, struct error *err) {
+[[nodiscard]] static bool stage(struct operation *op, struct file_merge *m, struct error *err) {
   struct write *w = write_begin(op, m->sh->node.repl);
   if (!write_await_namespace(op, w, m->ns, false, err)) return false; // a shared lock excludes DDL, but not writes
   const struct collection *c = collection_of(m, err);
@@ -127,7 +127,8 @@ static size_t batch_share(const struct collection *c, const bson_t *doc) {
 
 // Copies one document. The position is recorded in the step that reads the document, so every later change of it is
 // tracked.
-static bool copy_next(struct file_merge *m, struct collection *c, struct write *w, size_t *bytes, struct error *err) {
+[[nodiscard]] static bool copy_next(struct file_merge *m, struct collection *c, struct write *w, size_t *bytes,
+                                    struct error *err) {
   struct scan_row row;
   if (!m->scan) open_scan(m, c);
   if (!scan_next(m->scan, &row, err)) {
@@ -148,7 +149,8 @@ static bool copy_next(struct file_merge *m, struct collection *c, struct write *
 }
 
 // Starts a write under the shared namespace lock, which excludes DDL until the copied documents are applied.
-static struct collection *begin_batch(struct operation *op, struct file_merge *m, struct write **w, struct error *err) {
+[[nodiscard]] static struct collection *begin_batch(struct operation *op, struct file_merge *m, struct write **w,
+                                                    struct error *err) {
   *w = write_begin(op, m->sh->node.repl);
   if (!wait_quiet(op, m, err) || !write_admit(op, m->sh->node.repl, err) ||
       !write_await_namespace(op, *w, m->ns, false, err))
@@ -159,13 +161,14 @@ static struct collection *begin_batch(struct operation *op, struct file_merge *m
 
 // Commits the batch, and pauses for about as long as it took. Clients have the disk and the other members to themselves
 // during that pause.
-static bool end_batch(struct operation *op, const struct file_merge *m, struct write *w, struct error *err) {
+[[nodiscard]] static bool end_batch(struct operation *op, const struct file_merge *m, struct write *w,
+                                    struct error *err) {
   if (!write_commit(op, w, err)) return false;
   int64_t took = clock_mono_ms() - m->batch_began_ms;
   return op_sleep(op, took < PAUSE_MIN_MS ? PAUSE_MIN_MS : took > PAUSE_MAX_MS ? PAUSE_MAX_MS : took, err);
 }
 
-static bool copy_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool copy_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct file_merge *m = ctx;
   struct write *w;
   struct collection *c = begin_batch(op, m, &w, err);
@@ -189,7 +192,7 @@ static void note_setback(struct file_merge *m) {
   m->few = m->slack * REST_DOCUMENTS / 2;
 }
 
-static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct file_merge *m = ctx;
   struct write *w;
   struct changed_document d;
@@ -279,7 +282,8 @@ static bool is_exact(const struct rest *r) {
 
 // Adds the remaining changes and the merge to the write. Nothing may yield between this call and the proposal. Clears
 // *ready if the caller must try again.
-static bool write_switch(struct operation *op, struct file_merge *m, struct write *w, bool *ready, struct error *err) {
+[[nodiscard]] static bool write_switch(struct operation *op, struct file_merge *m, struct write *w, bool *ready,
+                                       struct error *err) {
   struct rest r = {.m = m, .c = collection_of(m, err), .a = op->arena};
   *ready = false;
   if (!r.c || !none_excluded(m, r.c, err)) return false;
@@ -303,7 +307,7 @@ static bool write_switch(struct operation *op, struct file_merge *m, struct writ
   return true;
 }
 
-static bool switch_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool switch_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct file_merge *m = ctx;
   bool no_commits, ready = false;
   int64_t limit_ms = (int64_t)BSON_MAX(m->switches - PASSIVE_SWITCHES, 0) * COMMIT_WAIT_STEP_MS;
@@ -327,7 +331,7 @@ static bool switch_step(struct operation *op, void *ctx, bool *more, struct erro
 
 // --- Running the steps ---
 
-static bool steps(struct operation *op, struct file_merge *m, struct error *err) {
+[[nodiscard]] static bool steps(struct operation *op, struct file_merge *m, struct error *err) {
   if (!op_in_batches(op, copy_step, m, err) || !fail_point_pause(op, FAIL_hangRangeFileMergeAfterCopy, err))
     return false;
   for (; !m->done && m->switches < MAX_SWITCHES; m->switches++)
@@ -335,7 +339,7 @@ static bool steps(struct operation *op, struct file_merge *m, struct error *err)
   return m->done || give_up(err, "the files change faster than they are copied, or a transaction stays prepared");
 }
 
-static bool unstage(struct operation *op, struct file_merge *m, struct error *err) {
+[[nodiscard]] static bool unstage(struct operation *op, struct file_merge *m, struct error *err) {
   struct write *w = write_begin(op, m->sh->node.repl);
   const struct collection *c = store_collection_by_uuid(m->sh->node.store, m->collection);
   if (!c) return true;

@@ -59,6 +59,6 @@ bool file_merge_excluded(const struct shard *sh, const struct collection *c, uin
 // Runs all steps. The caller sets the first group of m's fields. May yield. On failure nothing has changed, except that
 // the next primary cleans up if the operation was killed or the member stepped down. Fails with
 // ConflictingOperationInProgress if another operation interferes.
-bool file_merge_run(struct operation *op, struct file_merge *m, struct error *err);
+[[nodiscard]] bool file_merge_run(struct operation *op, struct file_merge *m, struct error *err);
 
 #endif

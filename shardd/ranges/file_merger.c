@@ -112,7 +112,7 @@ static void count_done(struct file_merger *g, const struct file_merge *m) {
   g->blocked_us += m->blocked_us;
 }
 
-static bool merge(struct operation *op, struct file_merger *g, struct file_merge *m, struct error *err) {
+[[nodiscard]] static bool merge(struct operation *op, struct file_merger *g, struct file_merge *m, struct error *err) {
   int64_t began = loop_now_ms(op->loop);
   log_info("STORAGE", "Merging range files", "namespace:s files:l bytes:l", m->ns, (int64_t)m->run.n, m->run.bytes);
   g->started++;

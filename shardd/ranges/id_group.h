@@ -18,10 +18,10 @@ struct id_group {
 struct id_group id_group_open(struct arena *a, struct collection *c, const bson_value_t *id, uint32_t file);
 // Returns the next document, which is valid until the next call. Returns NULL at the end, where err->code is 0, or after
 // an error.
-const bson_t *id_group_next(struct id_group *g, struct scan_row *row, struct error *err);
+[[nodiscard]] const bson_t *id_group_next(struct id_group *g, struct scan_row *row, struct error *err);
 // Counts a document that a donor has read, with `bytes` if it sends the document and 0 otherwise. Fails with
 // OperationFailed if the group is too large to be read in one step and sent in one message.
-bool id_group_admit(struct id_group *g, size_t bytes, struct error *err);
+[[nodiscard]] bool id_group_admit(struct id_group *g, size_t bytes, struct error *err);
 void id_group_close(struct id_group *g);
 
 #endif

@@ -34,8 +34,8 @@ static const char *read_bounds(struct request *r, struct merge_request *m) {
   return NULL;
 }
 
-static bool tell_config(struct operation *op, struct shard *sh, const struct merge_request *m, const uint8_t uuid[16],
-                        struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, struct shard *sh, const struct merge_request *m,
+                                      const uint8_t uuid[16], struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_configsvrCommitChunksMerge", m->ns);
   BSON_APPEND_UTF8(cmd, "shard", sh->name);
   doc_append_uuid(cmd, "collUUID", uuid);
@@ -48,7 +48,8 @@ static bool tell_config(struct operation *op, struct shard *sh, const struct mer
   return config_call(op, sh, cmd, NULL, err) || error_prefix(err, "Failed to commit chunk merge");
 }
 
-static bool merge_held(struct operation *op, struct shard *sh, const struct merge_request *m, struct error *err) {
+[[nodiscard]] static bool merge_held(struct operation *op, struct shard *sh, const struct merge_request *m,
+                                     struct error *err) {
   struct routing *r;
   size_t n = 0;
   uint8_t uuid[16];
@@ -65,7 +66,7 @@ static bool merge_held(struct operation *op, struct shard *sh, const struct merg
   return ok;
 }
 
-static bool merge_chunks(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool merge_chunks(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   struct merge_request m = {.ns = r->coll};
   if (!shard_require_identity(sh, err)) return false;

@@ -6,14 +6,15 @@
 #include "common/bson/doc.h"
 #include "shardd/migration/migration_documents.h"
 
-static bool stale(struct arena *a, const struct shard *sh, const struct routing *r, const char *why,
-                  struct error *err) {
+[[nodiscard]] static bool stale(struct arena *a, const struct shard *sh, const struct routing *r, const char *why,
+                                struct error *err) {
   struct chunk_version ignored = chunk_version_ignored();
   struct chunk_version known = r->tracked ? chunk_map_version(r->chunks) : chunk_version_unsharded();
   return error_stale_config(err, a, r->ns, &ignored, &known, sh->name, why);
 }
 
-static bool not_sharded(struct arena *a, const struct shard *sh, const struct routing *r, struct error *err) {
+[[nodiscard]] static bool not_sharded(struct arena *a, const struct shard *sh, const struct routing *r,
+                                      struct error *err) {
   return stale(a, sh, r, arena_printf(a, "Collection %s is not sharded", r->ns), err);
 }
 
@@ -42,8 +43,8 @@ bool placement_check_tracked(struct arena *a, const struct shard *sh, const stru
   return true;
 }
 
-static bool check_bounds(struct arena *a, const struct shard *sh, const struct routing *r, const bson_t *min,
-                         const bson_t *max, struct error *err) {
+[[nodiscard]] static bool check_bounds(struct arena *a, const struct shard *sh, const struct routing *r,
+                                       const bson_t *min, const bson_t *max, struct error *err) {
   const struct shard_key *k = chunk_map_key(r->chunks);
   if (shard_key_is_bound(k, min) && shard_key_is_bound(k, max)) return true;
   return stale(a, sh, r,

@@ -341,7 +341,8 @@ static bool pick_ready(void *ctx, const void *key, size_t len, void *value) {
 }
 
 // Runs one task. It uses a copy of the document, because applied entries can change the registry while it yields.
-static bool work_on(struct operation *op, struct range_deleter *d, const struct range_task *t, struct error *err) {
+[[nodiscard]] static bool work_on(struct operation *op, struct range_deleter *d, const struct range_task *t,
+                                  struct error *err) {
   struct range_deletion_doc doc;
   bool owned;
   range_deleter_task(d, op->arena, t->doc.id, &doc);

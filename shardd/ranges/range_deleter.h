@@ -39,15 +39,17 @@ void range_deleter_run(struct operation *op, void *deleter);
 #define AWAITING_DELETION(op, ns)                                                                                      \
   WAITING(op, work, "{detail}", .detail = "the deletion of orphaned documents", .on = (ns))
 // Waits until no task overlaps the range. After `ms`, it sets *timed_out and returns false.
-bool range_deleter_wait_clear(struct operation *op, struct range_deleter *d, const uint8_t collection[16],
-                              struct key min, struct key max, int64_t ms, bool *timed_out, struct error *err);
+[[nodiscard]] bool range_deleter_wait_clear(struct operation *op, struct range_deleter *d, const uint8_t collection[16],
+                                            struct key min, struct key max, int64_t ms, bool *timed_out,
+                                            struct error *err);
 // Returns true if a task overlaps the range. It ignores the task with the id `but`, which may be NULL.
 bool range_deleter_overlaps(struct range_deleter *d, const uint8_t collection[16], struct key min, struct key max,
                             const uint8_t *but);
 // Waits until the task has finished and its document is deleted.
-bool range_deleter_wait_task(struct operation *op, struct range_deleter *d, const uint8_t id[16], struct error *err);
+[[nodiscard]] bool range_deleter_wait_task(struct operation *op, struct range_deleter *d, const uint8_t id[16],
+                                           struct error *err);
 // Waits until any task changes.
-bool range_deleter_wait_change(struct operation *op, struct range_deleter *d, struct error *err);
+[[nodiscard]] bool range_deleter_wait_change(struct operation *op, struct range_deleter *d, struct error *err);
 // Copies the task's current document into `a`. Returns false if there is no such task.
 bool range_deleter_task(struct range_deleter *d, struct arena *a, const uint8_t id[16], struct range_deletion_doc *out);
 // Returns true if this shard is the donor of an undecided migration of the collection.

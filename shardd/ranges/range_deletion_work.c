@@ -60,8 +60,9 @@ static size_t plan_files(struct arena *a, const struct collection *c, const stru
 
 // Deletes one slice of a file's documents in one log entry. The entry also stores the task, with the count of orphans
 // from before this slice.
-static bool delete_slice(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
-                         const struct range *r, uint32_t file, struct slice_result *result, struct error *err) {
+[[nodiscard]] static bool delete_slice(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
+                                       const struct range *r, uint32_t file, struct slice_result *result,
+                                       struct error *err) {
   char uuid[37];
   uuid_text(t->collection, uuid);
   if (!repl_await_resume(op, sh->node.repl, err)) return false;
@@ -93,7 +94,7 @@ struct deleting { // the deletion of the range's documents from one file
   int64_t in_batch; // deleted since the last pause
 };
 
-static bool delete_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool delete_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct deleting *x = ctx;
   struct shard *sh = x->sh;
   struct slice_result slice;
@@ -109,8 +110,8 @@ static bool delete_step(struct operation *op, void *ctx, bool *more, struct erro
   return op_sleep(op, sh->parameters.range_deleter_batch_delay_ms, err);
 }
 
-static bool delete_documents(struct operation *op, struct shard *sh, struct range_deletion_doc *t,
-                             const struct range *r, uint32_t file, struct error *err) {
+[[nodiscard]] static bool delete_documents(struct operation *op, struct shard *sh, struct range_deletion_doc *t,
+                                           const struct range *r, uint32_t file, struct error *err) {
   struct deleting x = {.sh = sh, .task = t, .range = r, .file = file};
   return op_in_batches(op, delete_step, &x, err);
 }
@@ -121,7 +122,7 @@ struct naming {
   struct scan *scan;
 };
 
-static bool name_some(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool name_some(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct naming *x = ctx;
   bson_t *ids = arena_bson(op->arena);
   struct scan_row row;
@@ -144,8 +145,8 @@ static bool name_some(struct operation *op, void *ctx, bool *more, struct error 
 
 // Logs the `_id`s of a file that will be unlinked, so that readers of the log learn which documents it had. A new
 // primary that resumes the task logs them again.
-static bool name_documents(struct operation *op, struct shard *sh, struct collection *c, uint32_t file,
-                           struct error *err) {
+[[nodiscard]] static bool name_documents(struct operation *op, struct shard *sh, struct collection *c, uint32_t file,
+                                         struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   if (c->dropped) return true;
   struct naming x = {.sh = sh, .collection = c, .scan = scan_open(a, c, &(struct scan_spec){.only_file = file})};
@@ -160,8 +161,8 @@ static bool all_go(const struct collection *c, const struct file_plan *plans, si
 }
 
 // Logs the last entry, which removes the task and the files that held nothing but the range.
-static bool finish(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
-                   const struct file_plan *plans, size_t n, struct error *err) {
+[[nodiscard]] static bool finish(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
+                                 const struct file_plan *plans, size_t n, struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_is_patient(w);
   // exclusive, because removing files changes the catalog.
@@ -186,8 +187,8 @@ static bool finish(struct operation *op, struct shard *sh, const struct range_de
   return local_delete(&sh->node, w, RANGE_DELETIONS_NS, &id, err) && write_commit(op, w, err);
 }
 
-static bool delete_files(struct operation *op, struct shard *sh, struct range_deletion_doc *t, struct collection *c,
-                         struct error *err) {
+[[nodiscard]] static bool delete_files(struct operation *op, struct shard *sh, struct range_deletion_doc *t,
+                                       struct collection *c, struct error *err) {
   struct range r = {.min = bound_key(op->arena, t->min),
                     .max = bound_key(op->arena, t->max),
                     .from_start = bound_is_all(t->min, BSON_TYPE_MINKEY),

@@ -7,6 +7,7 @@
 
 // Deletes all documents in the task's range, and then the task's own document. After a crash or step-down, the next
 // primary continues with the remaining documents. Fails if the member steps down or the operation is killed.
-bool range_deletion_work(struct operation *op, struct shard *sh, struct range_deletion_doc *t, struct error *err);
+[[nodiscard]] bool range_deletion_work(struct operation *op, struct shard *sh, struct range_deletion_doc *t,
+                                       struct error *err);
 
 #endif

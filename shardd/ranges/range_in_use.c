@@ -3,7 +3,7 @@
 #include "common/bson/doc.h"
 #include "shardd/metadata/metadata.h"
 
-static bool range_in_use(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool range_in_use(struct request *r, bson_t *reply, struct error *err) {
   const char *ns = doc_str(r->body, "_shardletRangeInUse", NULL);
   struct arena *a = r->op->arena;
   bson_t min, max;

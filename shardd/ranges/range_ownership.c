@@ -7,7 +7,8 @@
 #include "shardd/metadata/metadata.h"
 
 // A collection that the config server does not track is wholly on its database's primary shard.
-static bool owns_untracked(struct operation *op, struct shard *sh, const char *ns, bool *owned, struct error *err) {
+[[nodiscard]] static bool owns_untracked(struct operation *op, struct shard *sh, const char *ns, bool *owned,
+                                         struct error *err) {
   struct database_type d;
   bool exists;
   if (!metadata_load_database(op, sh->metadata, namespace_database(op->arena, ns), &d, &exists, err)) return false;
@@ -15,8 +16,8 @@ static bool owns_untracked(struct operation *op, struct shard *sh, const char *n
   return true;
 }
 
-static bool owns_part(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, const char *ns,
-                      bool *owned, struct error *err) {
+[[nodiscard]] static bool owns_part(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
+                                    const char *ns, bool *owned, struct error *err) {
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
   bool same = r->tracked && !memcmp(r->collection.uuid, t->collection, 16) &&

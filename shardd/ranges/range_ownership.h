@@ -8,7 +8,7 @@
 // Asks the config server whether this shard owns any part of the task's range. That never happens as long as the rules
 // of range_deleter.h hold, but a mistake would lose documents, so the extra query is worthwhile. Fails if the config
 // server does not reply.
-bool range_is_owned(struct operation *op, struct shard *sh, const struct range_deletion_doc *t, bool *owned,
-                    struct error *err);
+[[nodiscard]] bool range_is_owned(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
+                                  bool *owned, struct error *err);
 
 #endif

@@ -15,7 +15,7 @@ const struct index *shard_index_find(const struct collection *c, const struct sh
 struct key_range shard_index_range(struct arena *a, const bson_t *min, const bson_t *max);
 
 // Counts the documents in the range, up to `most`. Returns -1 on failure. May yield.
-int64_t shard_index_count(struct operation *op, struct collection *c, const struct index *i,
-                          const struct key_range *range, int64_t most, struct error *err);
+[[nodiscard]] int64_t shard_index_count(struct operation *op, struct collection *c, const struct index *i,
+                                        const struct key_range *range, int64_t most, struct error *err);
 
 #endif

@@ -32,7 +32,7 @@ static const bson_t *optional_doc(struct arena *a, const bson_t *body, const cha
   return doc_doc(body, name, &view) && !bson_empty(&view) ? doc_copy(a, &view) : NULL;
 }
 
-static bool read_range(struct request *r, struct vector_request *v, struct error *err) {
+[[nodiscard]] static bool read_range(struct request *r, struct vector_request *v, struct error *err) {
   struct arena *a = r->op->arena;
   bson_t pattern;
   if (!request_required_doc(r, "keyPattern", &pattern, err) || !shard_key_parse(a, &pattern, &v->key, err))
@@ -45,13 +45,14 @@ static bool read_range(struct request *r, struct vector_request *v, struct error
   return true;
 }
 
-static struct collection *find_collection(const struct shard *sh, const char *ns, struct error *err) {
+[[nodiscard]] static struct collection *find_collection(const struct shard *sh, const char *ns, struct error *err) {
   struct collection *c = store_collection(sh->node.store, ns);
   if (!c || c->dropped) error_set(err, ERR_NamespaceNotFound, "ns not found");
   return c && !c->dropped ? c : NULL;
 }
 
-static bool run_vector(struct request *r, struct vector_request *v, struct split_result *out, struct error *err) {
+[[nodiscard]] static bool run_vector(struct request *r, struct vector_request *v, struct split_result *out,
+                                     struct error *err) {
   struct collection *c = find_collection(shard_of(r), v->ns, err);
   if (!c) return false;
   collection_ref(c);
@@ -66,7 +67,7 @@ static void append_keys(bson_t *reply, const struct split_result *result) {
   bson_array_end(reply, &out);
 }
 
-static bool read_chunk_size(const struct request *r, struct split_spec *spec, struct error *err) {
+[[nodiscard]] static bool read_chunk_size(const struct request *r, struct split_spec *spec, struct error *err) {
   int64_t mb = doc_i64(r->body, "maxChunkSize", 0), bytes = doc_i64(r->body, "maxChunkSizeBytes", 0);
   if (doc_has(r->body, "maxChunkSize") && (mb < 1 || mb > MAX_CHUNK_MEGABYTES))
     return error_set(err, ERR_BadValue, "maxChunkSize must be between 1 and %d", MAX_CHUNK_MEGABYTES);
@@ -75,7 +76,7 @@ static bool read_chunk_size(const struct request *r, struct split_spec *spec, st
   return error_set(err, ERR_InvalidOptions, "need to specify the desired max chunk size");
 }
 
-static bool split_vector(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool split_vector(struct request *r, bson_t *reply, struct error *err) {
   struct vector_request v = {.ns = r->coll};
   if (!v.ns) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   if (!strchr(v.ns, '.')) v.ns = r->ns;
@@ -96,7 +97,7 @@ static bool split_vector(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool auto_split_vector(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool auto_split_vector(struct request *r, bson_t *reply, struct error *err) {
   struct vector_request v = {.ns = r->ns};
   if (!request_needs_collection(r, err) || !read_range(r, &v, err)) return false;
   v.spec.policy = SPLIT_BY_SIZE;
@@ -109,7 +110,7 @@ static bool auto_split_vector(struct request *r, bson_t *reply, struct error *er
   return true;
 }
 
-static bool check_sharding_index(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_sharding_index(struct request *r, bson_t *reply, struct error *err) {
   bson_t pattern;
   struct shard_key key;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
@@ -132,7 +133,7 @@ struct split_request {
   const bson_t *min, *max, *keys; // keys: an array
 };
 
-static bool parse_split(struct request *r, struct split_request *s, struct error *err) {
+[[nodiscard]] static bool parse_split(struct request *r, struct split_request *s, struct error *err) {
   struct arena *a = r->op->arena;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   s->ns = r->coll;
@@ -143,7 +144,8 @@ static bool parse_split(struct request *r, struct split_request *s, struct error
   return placement_read_generation(r->body, "epoch", "timestamp", &s->generation, err);
 }
 
-static bool tell_config(struct operation *op, struct shard *sh, const struct split_request *s, struct error *err) {
+[[nodiscard]] static bool tell_config(struct operation *op, struct shard *sh, const struct split_request *s,
+                                      struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, "_configsvrCommitChunkSplit", s->ns);
   BSON_APPEND_OID(cmd, "collEpoch", &s->generation.epoch);
   doc_append_ts(cmd, "collTimestamp", s->generation.timestamp);
@@ -171,7 +173,8 @@ static bool already_split(struct operation *op, const struct shard *sh, const st
   return placement_check_is_chunk(op->arena, sh, r, from, s->max, &err);
 }
 
-static bool split_held(struct operation *op, struct shard *sh, const struct split_request *s, struct error *err) {
+[[nodiscard]] static bool split_held(struct operation *op, struct shard *sh, const struct split_request *s,
+                                     struct error *err) {
   struct routing *r;
   if (!metadata_load(op, sh->metadata, s->ns, &r, err)) return false;
   bool ok = placement_check_sharded(op->arena, sh, r, &s->generation, err);
@@ -186,7 +189,7 @@ static bool split_held(struct operation *op, struct shard *sh, const struct spli
   return ok;
 }
 
-static bool split_chunk(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool split_chunk(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   struct split_request s;
   if (!shard_require_identity(sh, err)) return false;

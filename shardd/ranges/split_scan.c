@@ -16,7 +16,8 @@ struct splitter {
 
 // Passes a row's shard key to the split point algorithm. The shard key is the row's index key, or it is extracted from
 // the document if the index has further fields. A row whose document has been deleted is skipped.
-static bool feed_row(struct splitter *s, struct scan *scan, const struct scan_row *row, struct error *err) {
+[[nodiscard]] static bool feed_row(struct splitter *s, struct scan *scan, const struct scan_row *row,
+                                   struct error *err) {
   const bson_t *doc = NULL, *values;
   struct key key = row->key;
   if (!s->exact) {
@@ -32,8 +33,8 @@ static bool feed_row(struct splitter *s, struct scan *scan, const struct scan_ro
   return true;
 }
 
-static bool scan_once(struct operation *op, struct collection *c, struct splitter *s, const struct key_range *range,
-                      bool backward, struct error *err) {
+[[nodiscard]] static bool scan_once(struct operation *op, struct collection *c, struct splitter *s,
+                                    const struct key_range *range, bool backward, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct scan *scan = scan_open(
       a, c,

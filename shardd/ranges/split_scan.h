@@ -16,7 +16,7 @@ struct split_result {
 
 // Scans the range between `min` and `max`, which must have all fields of the shard key. Sets spec->records and
 // spec->bytes from the collection. Fails with IndexNotFound (27) if no index supports the key. May yield.
-bool split_scan(struct operation *op, struct collection *c, const struct shard_key *k, const bson_t *min,
-                const bson_t *max, struct split_spec *spec, struct split_result *out, struct error *err);
+[[nodiscard]] bool split_scan(struct operation *op, struct collection *c, const struct shard_key *k, const bson_t *min,
+                              const bson_t *max, struct split_spec *spec, struct split_result *out, struct error *err);
 
 #endif

@@ -41,7 +41,7 @@ static int64_t owned_size(const struct shard *sh, const uint8_t uuid[16]) {
   return stats.count > orphans ? stats.bytes / stats.count * (stats.count - orphans) : 0;
 }
 
-static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
   const struct shard *sh = shard_of(r);
   int64_t scale = doc_i64(r->body, "scaleFactor", 1);
   bson_t collections, stats;

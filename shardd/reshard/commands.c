@@ -12,7 +12,7 @@
 
 // --- refineCollectionShardKey and untrackUnshardedCollection ---
 
-static bool refine_attempt(struct operation *op, struct lead *co, struct error *err) {
+[[nodiscard]] static bool refine_attempt(struct operation *op, struct lead *co, struct error *err) {
   struct arena *a = op->arena;
   struct shard_key key;
   bson_t pattern, *outcome = arena_bson(a);
@@ -34,7 +34,7 @@ static bool refine_attempt(struct operation *op, struct lead *co, struct error *
                      outcome, err);
 }
 
-static bool untrack_attempt(struct operation *op, struct lead *co, struct error *err) {
+[[nodiscard]] static bool untrack_attempt(struct operation *op, struct lead *co, struct error *err) {
   const struct routing *r = co->routing;
   bson_t *commit = arena_bson(op->arena), *outcome = arena_bson(op->arena);
   if (!r->tracked) return true;
@@ -55,7 +55,7 @@ static bool untrack_attempt(struct operation *op, struct lead *co, struct error 
 
 // --- starting a change ---
 
-static bool coordinate_change(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool coordinate_change(struct request *r, bson_t *reply, struct error *err) {
   if (!strcmp(r->name, "_shardsvrReshardCollection"))
     return reshard_coordinate(r, "reshardCollection", reshard_attempt, err);
   if (!strcmp(r->name, "_shardsvrUnshardCollection"))
@@ -66,7 +66,7 @@ static bool coordinate_change(struct request *r, bson_t *reply, struct error *er
 }
 
 // A client's reshardingUUID identifies the retries of its command, so it replaces the router's clientOperationKey.
-static bool change_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool change_command(struct request *r, bson_t *reply, struct error *err) {
   if (doc_has(r->body, "reshardingUUID")) {
     bson_t *body = arena_bson(r->op->arena);
     uint8_t key[16];
@@ -90,7 +90,7 @@ static bool change_command(struct request *r, bson_t *reply, struct error *err) 
 // --- commands for a running change ---
 
 // Returns the coordinator that runs `command` on the request's collection. Fails with NULL if there is none.
-static struct lead *find_running(struct request *r, const char *command, struct error *err) {
+[[nodiscard]] static struct lead *find_running(struct request *r, const char *command, struct error *err) {
   struct shard *sh = shard_of(r);
   struct routing *routing;
   if (!request_needs_collection(r, err) || !version_check_database(r->op, sh, r, r->db, err)) return NULL;
@@ -104,7 +104,7 @@ static struct lead *find_running(struct request *r, const char *command, struct 
 }
 
 // Requests the abort, and waits until the coordinator has finished. A decided change cannot be aborted (rule S4).
-static bool abort_running(struct request *r, const char *command, struct error *err) {
+[[nodiscard]] static bool abort_running(struct request *r, const char *command, struct error *err) {
   struct shard *sh = shard_of(r);
   struct lead *co = find_running(r, command, err);
   if (!co) return false;
@@ -116,30 +116,30 @@ static bool abort_running(struct request *r, const char *command, struct error *
   return true;
 }
 
-static bool abort_reshard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool abort_reshard(struct request *r, bson_t *reply, struct error *err) {
   return abort_running(r, "reshardCollection", err);
 }
 
-static bool abort_unshard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool abort_unshard(struct request *r, bson_t *reply, struct error *err) {
   return abort_running(r, "unshardCollection", err);
 }
 
 // Makes the coordinator block writes without waiting for a small backlog.
-static bool commit_reshard(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool commit_reshard(struct request *r, bson_t *reply, struct error *err) {
   struct lead *co = find_running(r, "reshardCollection", err);
   if (co) co->commit_requested = true;
   return co != NULL;
 }
 
 // Only checks that no resharding is running, because the janitor cleans up automatically (janitor.h).
-static bool clean_up(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool clean_up(struct request *r, bson_t *reply, struct error *err) {
   if (!find_running(r, "reshardCollection", err)) return err->code == ERR_NoSuchReshardCollection;
   return error_set(err, ERR_ReshardCollectionInProgress,
                    "%s is being resharded; use abortReshardCollection to cancel the resharding", r->ns);
 }
 
 // Succeeds if this shard still coordinates the attempt. The janitors of the participants send this query.
-static bool check_attempt_running(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_attempt_running(struct request *r, bson_t *reply, struct error *err) {
   uint8_t id[16];
   if (!doc_uuid(r->body, r->name, id)) return error_set(err, ERR_BadValue, "%s requires a UUID", r->name);
   for (const struct lead *co = shard_of(r)->leads; co; co = co->next)

@@ -128,7 +128,7 @@ int64_t reshard_sum_replies(const struct lead *co, const char *field) {
 
 // Checks that every shard with a chunk participates. The participants have stopped the collection's migrations, so a
 // shard that is added later receives no chunk (rule S5).
-static bool check_all_owners_participate(struct operation *op, const struct lead *co, struct error *err) {
+[[nodiscard]] static bool check_all_owners_participate(struct operation *op, const struct lead *co, struct error *err) {
   struct routing *current;
   size_t covered = 0;
   if (!metadata_load(op, co->sh->metadata, co->r->ns, &current, err)) return false;
@@ -212,7 +212,7 @@ void reshard_append_event(const struct lead *co, const char *type, const bson_t 
 
 // Loads the routing table under the DDL lock. Taking that lock completes or rolls back the attempt of an earlier
 // primary (rule S4). If such an attempt has completed this same command, co->routing stays NULL.
-static bool load_collection(struct operation *op, struct lead *co, struct error *err) {
+[[nodiscard]] static bool load_collection(struct operation *op, struct lead *co, struct error *err) {
   struct request *r = co->r;
   co->routing = NULL;
   if (!ddl_enter(op, co->sh, r->ns, err)) return false;
@@ -239,7 +239,7 @@ struct attempts {
   int n;
 };
 
-static bool run_attempt(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool run_attempt(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct attempts *attempts = ctx;
   struct lead *co = attempts->co;
   *more = false;

@@ -33,26 +33,27 @@ struct lead {
 // reshard_coordinate() calls attempt(), and retries a few times if a failover or another change of the collection
 // interferes. It fails with ConflictingOperationInProgress if this shard already coordinates such a change.
 typedef bool (*reshard_attempt_fn)(struct operation *op, struct lead *co, struct error *err);
-bool reshard_coordinate(struct request *r, const char *command, reshard_attempt_fn attempt, struct error *err);
+[[nodiscard]] bool reshard_coordinate(struct request *r, const char *command, reshard_attempt_fn attempt,
+                                      struct error *err);
 // Returns the coordinator for `ns`, or NULL. It is valid until the next yield.
 struct lead *reshard_find_coordinator(const struct shard *sh, const char *ns);
 // Fails with ConflictingOperationInProgress if the collection has a coordinator. Does not yield.
-bool reshard_check_none_running(const struct shard *sh, const char *ns, struct error *err);
+[[nodiscard]] bool reshard_check_none_running(const struct shard *sh, const char *ns, struct error *err);
 
 // Checks that the collection is sharded and matches the request's collectionUUID.
-bool reshard_check_sharded(const struct lead *co, struct error *err);
+[[nodiscard]] bool reshard_check_sharded(const struct lead *co, struct error *err);
 
 // Starts the attempt on every shard. Each shard checks its collection against `key`, which is NULL if the collection
 // gets no shard key.
-bool reshard_begin_attempt(struct operation *op, struct lead *co, const bson_t *key, struct error *err);
+[[nodiscard]] bool reshard_begin_attempt(struct operation *op, struct lead *co, const bson_t *key, struct error *err);
 // Sends a step (steps.c) to all shards in parallel, without retries. `fields` may be NULL. Fails with the first shard's
 // error, or with ReshardCollectionAborted.
-bool reshard_send_step(struct operation *op, struct lead *co, const char *step, const bson_t *fields,
-                       struct error *err);
+[[nodiscard]] bool reshard_send_step(struct operation *op, struct lead *co, const char *step, const bson_t *fields,
+                                     struct error *err);
 // Returns the sum of a field over the replies to the last step.
 int64_t reshard_sum_replies(const struct lead *co, const char *field);
 // Fails with ReshardCollectionAborted if a client has aborted the operation.
-bool reshard_check_not_aborted(const struct lead *co, struct error *err);
+[[nodiscard]] bool reshard_check_not_aborted(const struct lead *co, struct error *err);
 
 // Reports the state and the progress in currentOp, the server log and config.changelog.
 void reshard_report_state(struct operation *op, struct lead *co, const char *state);

@@ -104,16 +104,16 @@ bool donor_sample(struct operation *op, struct donor *d, const struct shard_key 
 
 // --- sending ---
 
-static bool flush(struct operation *op, struct donor *d, struct error *err) {
+[[nodiscard]] static bool flush(struct operation *op, struct donor *d, struct error *err) {
   walk_save(&d->clone);
   return outbox_send(op, d->outbox, d->round == ROUND_REJECTED, err);
 }
 
-static bool flush_if_full(struct operation *op, struct donor *d, size_t bytes, struct error *err) {
+[[nodiscard]] static bool flush_if_full(struct operation *op, struct donor *d, size_t bytes, struct error *err) {
   return !outbox_is_full(d->outbox, bytes) || flush(op, d, err);
 }
 
-static bool send_clone(struct operation *op, struct donor *d, struct error *err) {
+[[nodiscard]] static bool send_clone(struct operation *op, struct donor *d, struct error *err) {
   while (!d->clone.finished && next_if_time_remains(d)) {
     const bson_t *doc;
     if (!walk_next(op, &d->clone, 1, d->scratch, &doc, err)) return false;
@@ -133,7 +133,7 @@ static bool is_tallied(const struct donor *d) {
   return d->tally && tally_is_complete(d->tally);
 }
 
-static bool advance_tally(struct operation *op, struct donor *d, struct error *err) {
+[[nodiscard]] static bool advance_tally(struct operation *op, struct donor *d, struct error *err) {
   struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
   if (!d->tally) d->tally = tally_new(c, &(struct tally_spec){.includes = is_owned, .ctx = &d->clone});
@@ -157,7 +157,7 @@ static bool is_outdated(const struct donor *d, const bson_t *record) {
          store_session_ends_in(d->store, lsid, d->clone.routing->collection.uuid);
 }
 
-static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {
+[[nodiscard]] static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {
   if (is_outdated(d, record)) return op_yield_if_due(op, err);
   if (!flush_if_full(op, d, record->len, err)) return false;
   // The recipients would give the record the temporary name of the new collection.
@@ -165,7 +165,7 @@ static bool send_record(struct operation *op, struct donor *d, const bson_t *rec
   return op_yield_if_due(op, err);
 }
 
-static bool begin_records(struct donor *d, struct error *err) {
+[[nodiscard]] static bool begin_records(struct donor *d, struct error *err) {
   const struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
   capture_records(d->capture); // starts in the same step as the scan, so that no record is missed (rule S1)
@@ -176,7 +176,7 @@ static bool begin_records(struct donor *d, struct error *err) {
 }
 
 // A recipient needs the records of retryable writes before it serves their keys (rule R4 of write_batch.h).
-static bool send_stored_records(struct operation *op, struct donor *d, struct error *err) {
+[[nodiscard]] static bool send_stored_records(struct operation *op, struct donor *d, struct error *err) {
   if (d->defers_records) return true;
   if (!d->records && !begin_records(d, err)) return false;
   while (!d->records_read && next_if_time_remains(d)) {
@@ -191,7 +191,8 @@ static bool send_stored_records(struct operation *op, struct donor *d, struct er
 }
 
 // Copies the owned documents with this _id into `out`, in one step.
-static bool read_group(struct donor *d, const bson_value_t *id, struct bson_array *out, struct error *err) {
+[[nodiscard]] static bool read_group(struct donor *d, const bson_value_t *id, struct bson_array *out,
+                                     struct error *err) {
   struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
   struct id_group group = id_group_open(d->scratch, c, id, 0);
@@ -206,7 +207,7 @@ static bool read_group(struct donor *d, const bson_value_t *id, struct bson_arra
 }
 
 // The deletion is in the batch of the first document or in an earlier one, so the recipients apply it first.
-static bool send_group(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
+[[nodiscard]] static bool send_group(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
   struct bson_array group = {.bson = arena_bson(d->scratch)};
   if (!read_group(d, id, &group, err) || !flush_if_full(op, d, 0, err)) return false;
   d->changes++;
@@ -218,7 +219,8 @@ static bool send_group(struct operation *op, struct donor *d, const bson_value_t
   return true;
 }
 
-static bool send_change(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
+[[nodiscard]] static bool send_change(struct operation *op, struct donor *d, const bson_value_t *id,
+                                      struct error *err) {
   if (d->sends_groups) return send_group(op, d, id, err);
   uint64_t unread = store_unread(d->store);
   const bson_t *doc;
@@ -232,7 +234,8 @@ static bool send_change(struct operation *op, struct donor *d, const bson_value_
   return true;
 }
 
-static bool send_captured_records(struct operation *op, struct donor *d, int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool send_captured_records(struct operation *op, struct donor *d, int64_t until_ms,
+                                                struct error *err) {
   for (bson_t *record; clock_mono_ms() < until_ms && (record = capture_take_record(d->capture));) {
     arena_reset(d->scratch);
     bool ok = send_record(op, d, record, err);
@@ -244,7 +247,7 @@ static bool send_captured_records(struct operation *op, struct donor *d, int64_t
 
 // Sends the captured records and documents. Each kind gets half of the round, and any time that the other does not
 // need. A batch must contain each document at most once, because a recipient applies its deletions first.
-static bool send_changes(struct operation *op, struct donor *d, struct error *err) {
+[[nodiscard]] static bool send_changes(struct operation *op, struct donor *d, struct error *err) {
   if (!send_captured_records(op, d, (clock_mono_ms() + d->until_ms) / 2, err)) return false;
   capture_begin_batch(d->capture);
   for (bson_value_t id; next_if_time_remains(d) && capture_take(d->capture, d->scratch, &id, NULL);)
@@ -253,7 +256,7 @@ static bool send_changes(struct operation *op, struct donor *d, struct error *er
 }
 
 // Continues the current phase: the clone, the checksum, the stored records, or the changes.
-static bool send_next(struct operation *op, struct donor *d, struct error *err) {
+[[nodiscard]] static bool send_next(struct operation *op, struct donor *d, struct error *err) {
   bool ok = !d->clone.finished ? send_clone(op, d, err)
             : !is_tallied(d)   ? advance_tally(op, d, err)
             : !d->records_read ? send_stored_records(op, d, err)
@@ -263,7 +266,7 @@ static bool send_next(struct operation *op, struct donor *d, struct error *err) 
 }
 
 // Checks that the capture still has every change (rule S1).
-static bool check_capture(const struct donor *d, struct error *err) {
+[[nodiscard]] static bool check_capture(const struct donor *d, struct error *err) {
   if (!capture_saw_catalog_change(d->capture)) return capture_ok(d->capture, err);
   return error_set(err, ERR_ConflictingOperationInProgress,
                    "The name, indexes or options of %s changed while it was copied", d->clone.routing->ns);

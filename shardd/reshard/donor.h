@@ -18,11 +18,11 @@ void donor_free(struct donor *d);                         // Accepts NULL. No ot
 void donor_applied(struct donor *d, const bson_t *entry); // Captures a log entry that was just applied.
 
 // Continues to sample the new shard key, from each document with the probability `share`. Appends {keys, more}.
-bool donor_sample(struct operation *op, struct donor *d, const struct shard_key *key, double share, bson_t *reply,
-                  struct error *err);
+[[nodiscard]] bool donor_sample(struct operation *op, struct donor *d, const struct shard_key *key, double share,
+                                bson_t *reply, struct error *err);
 
 // Prepares to send documents according to `plan`, which outbox_new() describes.
-bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err);
+[[nodiscard]] bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err);
 // Makes every donor but the first one wait with its stored records of retryable writes. After an earlier resharding,
 // all donors have the same records, and a donor omits those that it has received from the first one.
 void donor_defer_records(struct donor *d, bool defer);
@@ -34,10 +34,10 @@ enum donor_round {
 };
 // Sends data for about `ms` milliseconds. Appends the remaining work {cloning, firstCloning, left, leftBytes,
 // leftRecords} and the totals {documents, bytes, changes}.
-bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
-                struct error *err);
+[[nodiscard]] bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
+                              struct error *err);
 
 // Appends `donated`, the current checksum of the documents that this shard owns. Fails if the clone is not finished.
-bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *err);
+[[nodiscard]] bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *err);
 
 #endif

@@ -35,7 +35,8 @@ struct outbox {
 
 // --- reading the plan ---
 
-static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t *list, struct error *err) {
+[[nodiscard]] static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t *list,
+                                              struct error *err) {
   struct chunk *chunks = arena_zalloc(a, bson_count_keys(list) * sizeof *chunks);
   struct chunk_version any = chunk_version_ignored();
   size_t n = 0;
@@ -162,7 +163,7 @@ static void send_batch(struct operation *op, size_t i, void *ctx) {
     s->error = err;
 }
 
-static bool send_all(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool send_all(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct send_state *s = ctx;
   *more = false;
   op_parallel(op, s->o->n, send_batch, s);

@@ -35,8 +35,8 @@ struct existing {
   bool own, foreign; // it came from this donor, or from another one
 };
 
-static enum step find_existing(struct receiver *rx, struct collection *c, const bson_t *doc, struct existing *old,
-                               struct error *err) {
+[[nodiscard]] static enum step find_existing(struct receiver *rx, struct collection *c, const bson_t *doc,
+                                             struct existing *old, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   *old = (struct existing){0};
   if (!doc_value(doc, "_id", &old->id)) {
@@ -54,7 +54,8 @@ static enum step find_existing(struct receiver *rx, struct collection *c, const 
 
 // Deletes this donor's documents with the `_id` of `doc`. It needs no lock, because only this donor writes these
 // documents, and its previous batch has been applied.
-static bool delete_group(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool delete_group(struct receiver *rx, struct collection *c, const bson_t *doc,
+                                       struct error *err) {
   bson_value_t id;
   struct scan_row row;
   if (!doc_value(doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
@@ -65,7 +66,8 @@ static bool delete_group(struct receiver *rx, struct collection *c, const bson_t
   return !err->code;
 }
 
-static enum step delete_document(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static enum step delete_document(struct receiver *rx, struct collection *c, const bson_t *doc,
+                                               struct error *err) {
   if (rx->appends) return delete_group(rx, c, doc, err) ? STEP_DONE : STEP_FAILED;
   struct existing old;
   enum step step = find_existing(rx, c, doc, &old, err);
@@ -74,8 +76,8 @@ static enum step delete_document(struct receiver *rx, struct collection *c, cons
 }
 
 // Locks the document's unique keys. Fails with DuplicateKey if another document has one of them.
-static enum step claim_keys(struct receiver *rx, struct collection *c, const bson_t *doc, const struct existing *old,
-                            struct error *err) {
+[[nodiscard]] static enum step claim_keys(struct receiver *rx, struct collection *c, const bson_t *doc,
+                                          const struct existing *old, struct error *err) {
   if (old->foreign) {
     (void)duplicate_error(err, rx->op->arena, c->ns, c->indexes[0], doc, old->key);
     return STEP_FAILED;
@@ -103,7 +105,8 @@ static int64_t new_rid(const struct receiver *rx, struct collection *c) {
   return rid;
 }
 
-static enum step put_document(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static enum step put_document(struct receiver *rx, struct collection *c, const bson_t *doc,
+                                            struct error *err) {
   struct existing old = {0};
   enum step step = rx->appends ? STEP_DONE : find_existing(rx, c, doc, &old, err);
   if (step == STEP_DONE && !indexes_check_limits(c, doc, err)) return STEP_FAILED;
@@ -121,14 +124,15 @@ static enum step put_document(struct receiver *rx, struct collection *c, const b
   return STEP_DONE;
 }
 
-static enum step put_record(struct receiver *rx, struct collection *c, const bson_t *record, struct error *err) {
+[[nodiscard]] static enum step put_record(struct receiver *rx, struct collection *c, const bson_t *record,
+                                          struct error *err) {
   records_add(rx->w, c, &(struct record_list){.docs = &record, .n = 1});
   return STEP_DONE;
 }
 
 typedef enum step (*element_fn)(struct receiver *rx, struct collection *c, const bson_t *element, struct error *err);
 
-static bool apply_element(struct receiver *rx, const bson_t *element, element_fn fn, struct error *err) {
+[[nodiscard]] static bool apply_element(struct receiver *rx, const bson_t *element, element_fn fn, struct error *err) {
   for (;;) {
     struct collection *c = store_collection_by_uuid(rx->node->store, rx->uuid);
     if (!c || !namespace_is_aside(c->ns))
@@ -145,7 +149,8 @@ static bool apply_element(struct receiver *rx, const bson_t *element, element_fn
   }
 }
 
-static bool apply_list(struct receiver *rx, const bson_t *batch, const char *name, element_fn fn, struct error *err) {
+[[nodiscard]] static bool apply_list(struct receiver *rx, const bson_t *batch, const char *name, element_fn fn,
+                                     struct error *err) {
   bson_t list, element;
   if (!doc_doc(batch, name, &list)) return error_set(err, ERR_NoSuchKey, "The batch has no %s", name);
   for (bson_iter_t it = doc_iter(&list); bson_iter_next(&it);) {

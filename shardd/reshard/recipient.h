@@ -16,6 +16,6 @@
 
 // Implements _shardsvrReshardReceive. The request is {id, donor, donors, last, appends?, deleted: [{_id}], documents,
 // records}. The reply is {refused: [_id]}, which lists the rejected documents. May yield.
-bool recipient_receive(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool recipient_receive(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -22,7 +22,7 @@ struct layout {
 
 // --- planning from the replies to the step "begin" ---
 
-static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **indexes, struct error *err) {
+[[nodiscard]] static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **indexes, struct error *err) {
   struct bson_array all = {.bson = arena_bson(a)};
   const char *name = index_name_of(a, key);
   bson_t *spec = arena_bson(a);
@@ -43,7 +43,7 @@ static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **ind
 
 // Starts the attempt and the plan. The options and indexes are those of the donor with the first chunk, because
 // listIndexes reads them from that shard too.
-static bool begin_plan(struct operation *op, struct lead *co, struct layout *layout, struct error *err) {
+[[nodiscard]] static bool begin_plan(struct operation *op, struct lead *co, struct layout *layout, struct error *err) {
   struct arena *a = op->arena;
   struct collection_plan model;
   struct chunk first;
@@ -105,7 +105,8 @@ static const bson_t *make_outcome(struct arena *a, const struct lead *co, const 
   return outcome;
 }
 
-static bool copy_and_switch(struct operation *op, struct lead *co, const struct layout *layout, struct error *err) {
+[[nodiscard]] static bool copy_and_switch(struct operation *op, struct lead *co, const struct layout *layout,
+                                          struct error *err) {
   struct arena *a = op->arena;
   const bson_t *chunks = initial_chunks_array(a, layout->chunks, layout->n_chunks);
   bson_t *recipients = arena_bson(a);
@@ -123,14 +124,15 @@ static bool copy_and_switch(struct operation *op, struct lead *co, const struct 
          switch_over(op, co, make_commit(a, co, layout, chunks), make_outcome(a, co, layout), err);
 }
 
-static bool check_tracked(const struct lead *co, struct error *err) {
+[[nodiscard]] static bool check_tracked(const struct lead *co, struct error *err) {
   return co->routing->tracked ||
          error_set(err, ERR_NamespaceNotFound, "Expected collection %s to be tracked", co->r->ns);
 }
 
 // --- reshardCollection ---
 
-static bool choose_chunks(struct operation *op, struct lead *co, struct layout *layout, struct error *err) {
+[[nodiscard]] static bool choose_chunks(struct operation *op, struct lead *co, struct layout *layout,
+                                        struct error *err) {
   struct arena *a = op->arena;
   size_t wanted = distribution_sample_size(&layout->distribution), n = 0, cap = 0;
   const bson_t **sample = NULL;
@@ -150,8 +152,8 @@ static bool choose_chunks(struct operation *op, struct lead *co, struct layout *
 
 // Reads the requested distribution. The collection keeps its zones if the key stays the same. If it has zones and gets
 // another key, the request must specify `zones`, which may be empty.
-static bool read_distribution(struct operation *op, const struct lead *co, bool same_key, struct distribution *d,
-                              struct error *err) {
+[[nodiscard]] static bool read_distribution(struct operation *op, const struct lead *co, bool same_key,
+                                            struct distribution *d, struct error *err) {
   struct shard_type *shards;
   bson_t given;
   if (!catalog_load_shards(op, co->sh->config, &shards, &d->n_shards, err)) return false;
@@ -186,7 +188,8 @@ bool reshard_attempt(struct operation *op, struct lead *co, struct error *err) {
 // --- unshardCollection ---
 
 // Chooses the shard with the least data that may receive the collection, from the replies to the step "begin".
-static bool find_least_loaded(struct operation *op, const struct lead *co, const char **out, struct error *err) {
+[[nodiscard]] static bool find_least_loaded(struct operation *op, const struct lead *co, const char **out,
+                                            struct error *err) {
   int64_t least = INT64_MAX;
   for (size_t i = 0; i < co->shards.n; i++) {
     int64_t load = doc_i64(co->replies[i], "load", 0);

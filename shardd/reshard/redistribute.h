@@ -4,7 +4,7 @@
 
 #include "shardd/reshard/coordinator.h"
 
-bool reshard_attempt(struct operation *op, struct lead *co, struct error *err);
-bool unshard_attempt(struct operation *op, struct lead *co, struct error *err);
+[[nodiscard]] bool reshard_attempt(struct operation *op, struct lead *co, struct error *err);
+[[nodiscard]] bool unshard_attempt(struct operation *op, struct lead *co, struct error *err);
 
 #endif

@@ -34,7 +34,7 @@ static struct collection *collection_of(const struct reshard_participant *p) {
   return store_collection_by_uuid(p->sh->node.store, p->routing->collection.uuid);
 }
 
-static struct collection *new_collection(const struct reshard_participant *p, struct error *err) {
+[[nodiscard]] static struct collection *new_collection(const struct reshard_participant *p, struct error *err) {
   struct collection *c = store_collection_by_uuid(p->sh->node.store, p->id);
   if (!c) error_set(err, ERR_ConflictingOperationInProgress, "The copy of %s was dropped", p->ns);
   return c;
@@ -44,7 +44,8 @@ static bool has_chunks(const struct reshard_participant *p) {
   return chunk_map_shard_count(p->routing->chunks, p->sh->name) > 0;
 }
 
-static bool new_key(struct arena *a, const struct reshard_participant *p, struct shard_key *out, struct error *err) {
+[[nodiscard]] static bool new_key(struct arena *a, const struct reshard_participant *p, struct shard_key *out,
+                                  struct error *err) {
   bson_t pattern;
   if (!doc_doc(p->request, "key", &pattern))
     return error_set(err, ERR_NoSuchKey, "The step 'begin' has specified no key");
@@ -53,7 +54,8 @@ static bool new_key(struct arena *a, const struct reshard_participant *p, struct
 
 // Checks that the local collection can have the new key, if the change has one. Appends `unindexed` if the copy needs a
 // new index on that key.
-static bool check_key(struct arena *a, const struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_key(struct arena *a, const struct reshard_participant *p, bson_t *reply,
+                                    struct error *err) {
   struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
   struct shard_collection x = {.ns = p->ns,
                                .simple_collation = true,
@@ -73,7 +75,7 @@ static bool check_key(struct arena *a, const struct reshard_participant *p, bson
 // --- starting an attempt ---
 
 // Stops the collection's migrations. Until the participant ends, no range of it reaches or leaves this shard (rule S5).
-static bool stop_migrations(struct operation *op, struct reshard_participant *p, struct error *err) {
+[[nodiscard]] static bool stop_migrations(struct operation *op, struct reshard_participant *p, struct error *err) {
   bson_oid_t epoch;
   struct routing *r;
   if (p->routing) return true;
@@ -89,7 +91,7 @@ static bool add_bytes(void *sum, struct collection *c) {
   return true;
 }
 
-static bool begin(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool begin(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   int64_t load = 0;
   if (!stop_migrations(r->op, p, err) || !check_key(r->op->arena, p, reply, err)) return false;
   const struct collection *named = store_collection(p->sh->node.store, p->ns);
@@ -114,7 +116,8 @@ static bool begin(struct request *r, struct reshard_participant *p, bson_t *repl
 
 // Builds an index on the refined key if this shard has orphans, because the range deleter uses that index. A shard
 // without chunks has not received the client's createIndexes.
-static bool index_orphans(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool index_orphans(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                        struct error *err) {
   const struct collection *c = collection_of(p);
   struct shard_key key;
   if (!new_key(r->op->arena, p, &key, err)) return false;
@@ -125,21 +128,21 @@ static bool index_orphans(struct request *r, struct reshard_participant *p, bson
 
 // --- copying ---
 
-static bool sample(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool sample(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   struct shard_key key;
   return !p->donor || (new_key(r->op->arena, p, &key, err) &&
                        donor_sample(r->op, p->donor, &key, doc_double(r->body, "share", 1), reply, err));
 }
 
 // Sends the records of retryable writes on earlier collections with this name (rule R4 of write_batch.h).
-static bool send_earlier_records(struct operation *op, const struct reshard_participant *p, const bson_t *recipients,
-                                 struct error *err) {
+[[nodiscard]] static bool send_earlier_records(struct operation *op, const struct reshard_participant *p,
+                                               const bson_t *recipients, struct error *err) {
   struct shard_list to = {.names = arena_alloc(op->arena, (bson_count_keys(recipients) + 1) * sizeof *to.names)};
   for (bson_iter_t it = doc_iter(recipients); bson_iter_next(&it);) to.names[to.n++] = bson_iter_key(&it);
   return retry_records_send_earlier(op, p->sh, p->ns, p->routing->collection.uuid, &to, err);
 }
 
-static bool prepare(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool prepare(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct ddl d = {.op = r->op, .node = &p->sh->node, .quiet = true};
   struct collection_plan plan;
@@ -158,7 +161,7 @@ static bool prepare(struct request *r, struct reshard_participant *p, bson_t *re
   return c != NULL;
 }
 
-static bool copy(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool copy(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   p->metadata->section.brake_ms = (uint16_t)doc_i64(r->body, "brakeMillis", 0);
   if (!p->donor) return true;
   donor_defer_records(p->donor, doc_bool(r->body, "deferRecords", false));
@@ -169,15 +172,16 @@ static bool copy(struct request *r, struct reshard_participant *p, bson_t *reply
 
 // Implements the step "look". Replies `busy` if a transaction or multi-document write has run for longer than the given
 // time. It is unlikely to finish soon, so other writes are not held back for it.
-static bool check_long_operations(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_long_operations(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                                struct error *err) {
   int64_t started_by = loop_now_ms(r->op->loop) - time_limit_ms(r);
   return !(long_writes_since(p->sh, p->ns, started_by) ||
            transactions_have_namespace(&p->sh->node, p->ns, started_by)) ||
          reply_busy(reply);
 }
 
-static bool await_running_operations(struct request *r, struct reshard_participant *p, bson_t *reply,
-                                     struct error *err) {
+[[nodiscard]] static bool await_running_operations(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                                   struct error *err) {
   int64_t until = loop_now_ms(r->op->loop) + time_limit_ms(r);
   while (long_writes_since(p->sh, p->ns, INT64_MAX) ||
          (p->metadata->section.closed && transactions_have_namespace(&p->sh->node, p->ns, INT64_MAX))) {
@@ -187,12 +191,14 @@ static bool await_running_operations(struct request *r, struct reshard_participa
   return true;
 }
 
-static bool await_long_writes(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool await_long_writes(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                            struct error *err) {
   participant_hold_long_writes(p);
   return await_running_operations(r, p, reply, err);
 }
 
-static bool await_transactions(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool await_transactions(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                             struct error *err) {
   p->metadata->section.closed = true;
   event_signal(&p->metadata->section.changed);
   return await_running_operations(r, p, reply, err);
@@ -218,7 +224,7 @@ static void log_section_or_send(struct operation *op, size_t i, void *ctx) {
 
 // Enters and logs the critical section (rule S2). After a reply without `busy`, this shard serves no request for the
 // collection until it receives the outcome, even across a failover.
-static bool block(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool block(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   struct block_state b = {.p = p, .ms = time_limit_ms(r), .reply = reply};
   participant_admit_writes(p); // the critical section begins before the waiting writes can run
   if (!section_enter(r->op, p->sh, p->ns, p->owner, p->owner, false, err))
@@ -232,12 +238,14 @@ static bool block(struct request *r, struct reshard_participant *p, bson_t *repl
   return false;
 }
 
-static bool send_rejected(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool send_rejected(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                        struct error *err) {
   return !p->donor || donor_send(r->op, p->donor, ROUND_REJECTED, time_limit_ms(r), reply, err);
 }
 
 // Reports the checksums that the coordinator compares (rule S3).
-static bool report_checksums(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool report_checksums(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                           struct error *err) {
   if (p->donor && !donor_append_checksum(p->donor, reply, err)) return false;
   if (!p->received) return true;
   const struct collection *c = new_collection(p, err);
@@ -250,7 +258,7 @@ static bool report_checksums(struct request *r, struct reshard_participant *p, b
 }
 
 // Leaves the critical section after a switch that must be tried again.
-static bool reopen(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool reopen(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   participant_admit_writes(p);
   return swap_finish(r->op, p->sh, p->ns, p->id, NULL, err);
 }
@@ -282,18 +290,18 @@ static step_fn find_step(const char *name) {
   return NULL;
 }
 
-static bool read_attempt(const struct request *r, uint8_t id[16], struct error *err) {
+[[nodiscard]] static bool read_attempt(const struct request *r, uint8_t id[16], struct error *err) {
   if (!doc_uuid(r->body, "id", id) || !r->coll)
     return error_set(err, ERR_BadValue, "%s requires a namespace and an id", r->name);
   return shard_require_identity(shard_of(r), err) && namespace_valid(r->coll, err);
 }
 
-static bool reject_as_ended(const struct request *r, struct error *err) {
+[[nodiscard]] static bool reject_as_ended(const struct request *r, struct error *err) {
   return error_set(err, ERR_NoSuchReshardCollection, "This shard no longer participates in the shard key change of %s",
                    r->coll);
 }
 
-static bool step_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool step_command(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   const char *name = doc_str(r->body, "step", "");
   uint8_t id[16];
@@ -315,7 +323,7 @@ static bool step_command(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool finish(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool finish(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   uint8_t id[16];
   bson_t outcome;
@@ -324,7 +332,7 @@ static bool finish(struct request *r, bson_t *reply, struct error *err) {
   return swap_finish(r->op, sh, r->coll, id, doc_doc(r->body, "outcome", &outcome) ? &outcome : NULL, err);
 }
 
-static bool finish_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool finish_command(struct request *r, bson_t *reply, struct error *err) {
   return ddl_run(r, finish, reply, err);
 }
 

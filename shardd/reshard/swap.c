@@ -61,8 +61,8 @@ static void add_outcome(struct arena *a, struct shard *sh, struct write *w, cons
 }
 
 // Locks the critical section's document, and also the namespace if `exclusive` is set.
-static bool lock_section(struct operation *op, struct shard *sh, struct write *w, const char *ns, bool exclusive,
-                         struct error *err) {
+[[nodiscard]] static bool lock_section(struct operation *op, struct shard *sh, struct write *w, const char *ns,
+                                       bool exclusive, struct error *err) {
   bson_value_t section = value_str(ns);
   for (;;) { // a wait for one lock releases the other
     if (!local_lock(op, &sh->node, w, SECTIONS_NS, &section, err)) return false;

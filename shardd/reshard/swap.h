@@ -14,7 +14,7 @@
 //   name. shardKey: {...}                     The collection gets this key.
 //   onlyOn: shard                       All other shards drop the collection.
 //   event: {shard, type, uuid, about}   That shard logs the event for change streams.
-bool swap_finish(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16], const bson_t *outcome,
-                 struct error *err);
+[[nodiscard]] bool swap_finish(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
+                               const bson_t *outcome, struct error *err);
 
 #endif

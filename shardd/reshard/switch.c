@@ -39,8 +39,8 @@ enum {
 
 // --- completing or rolling back a recorded switch ---
 
-static bool finish_on_all(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
-                          const bson_t *outcome, struct error *err) {
+[[nodiscard]] static bool finish_on_all(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                        const bson_t *outcome, struct error *err) {
   struct shard_list all;
   bson_t *cmd = doc_of_str(op->arena, "_shardsvrReshardFinish", ns);
   doc_append_field(cmd, "id", doc, "uuid");
@@ -49,14 +49,15 @@ static bool finish_on_all(struct operation *op, struct shard *sh, const char *ns
 }
 
 // First stores the document without a decision, which supersedes a decision that may still be in flight (switch.h).
-static bool roll_back(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool roll_back(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                    struct error *err) {
   bson_t *undecided = DOC_WITHOUT(op->arena, doc, "decided", "clientOperationKey");
   return ddl_remember(op, sh, undecided, err) && finish_on_all(op, sh, ns, doc, NULL, err) &&
          ddl_forget(op, sh, undecided, err);
 }
 
-static bool delete_old_chunks(struct operation *op, struct shard *sh, const char *ns, const bson_t *decided,
-                              struct error *err) {
+[[nodiscard]] static bool delete_old_chunks(struct operation *op, struct shard *sh, const char *ns,
+                                            const bson_t *decided, struct error *err) {
   bson_t *cmd = arena_bson(op->arena);
   uint8_t old[16];
   if (!doc_uuid(decided, "replaced", old)) return true;
@@ -126,7 +127,7 @@ static void note_backlog(struct catch_up *c, int64_t backlog) {
   }
 }
 
-static bool copy_round(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool copy_round(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct catch_up *c = ctx;
   struct lead *co = c->co;
   bson_t *fields = arena_bson(op->arena);
@@ -157,7 +158,7 @@ static bool copy_round(struct operation *op, void *ctx, bool *more, struct error
   return true;
 }
 
-static bool run_catch_up(struct operation *op, struct catch_up *c, int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool run_catch_up(struct operation *op, struct catch_up *c, int64_t until_ms, struct error *err) {
   c->until_ms = until_ms;
   c->backlog = c->low = INT64_MAX;
   c->ready = !c->co->copies;
@@ -177,8 +178,8 @@ struct switch_state {
   bool busy; // a multi-document write, a transaction or a large backlog has prevented this try
 };
 
-static bool step_unless_busy(struct operation *op, struct switch_state *s, const char *step, int64_t ms,
-                             struct error *err) {
+[[nodiscard]] static bool step_unless_busy(struct operation *op, struct switch_state *s, const char *step, int64_t ms,
+                                           struct error *err) {
   bson_t *fields = arena_bson(op->arena);
   if (s->busy) return true;
   BSON_APPEND_INT64(fields, "millis", ms);
@@ -189,7 +190,7 @@ static bool step_unless_busy(struct operation *op, struct switch_state *s, const
 
 // Waits for the running multi-document writes and then for the transactions. It holds new ones back, while other writes
 // continue.
-static bool drain_all(struct operation *op, struct switch_state *s, struct error *err) {
+[[nodiscard]] static bool drain_all(struct operation *op, struct switch_state *s, struct error *err) {
   int64_t until = clock_mono_ms() + s->drain_limit_ms;
   if (!step_unless_busy(op, s, "awaitLongWrites", s->drain_limit_ms, err) ||
       !step_unless_busy(op, s, "awaitTransactions", until - clock_mono_ms(), err))
@@ -202,7 +203,7 @@ static bool drain_all(struct operation *op, struct switch_state *s, struct error
 
 // Every donor has sent its last change. The donors together must now have the same documents as the recipients
 // (rule S3).
-static bool verify_copy(struct operation *op, struct lead *co, struct error *err) {
+[[nodiscard]] static bool verify_copy(struct operation *op, struct lead *co, struct error *err) {
   static const char *const sides[] = {"donated", "received"};
   struct checksum totals[2] = {{0}, {0}}, checksum;
   if (!co->copies) return true;
@@ -218,7 +219,7 @@ static bool verify_copy(struct operation *op, struct lead *co, struct error *err
 }
 
 // Makes every shard log a critical section (rule S2), and verifies the copy. Sets s->busy to abandon this try.
-static bool block_all(struct operation *op, struct switch_state *s, struct error *err) {
+[[nodiscard]] static bool block_all(struct operation *op, struct switch_state *s, struct error *err) {
   struct lead *co = s->co;
   if (!drain_all(op, s, err)) return false;
   if (s->busy) return true;
@@ -234,7 +235,8 @@ static bool block_all(struct operation *op, struct switch_state *s, struct error
 }
 
 // Logs the decision. From here on, any primary of this shard completes the switch (rule S4).
-static bool decide(struct operation *op, const struct switch_state *s, const bson_t *undecided, struct error *err) {
+[[nodiscard]] static bool decide(struct operation *op, const struct switch_state *s, const bson_t *undecided,
+                                 struct error *err) {
   struct lead *co = s->co;
   bson_t *doc = arena_bson(op->arena), decided;
   if (!fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeDecisionPersisted, err) ||
@@ -253,7 +255,7 @@ static bool decide(struct operation *op, const struct switch_state *s, const bso
   return ddl_remember(op, co->sh, doc, err);
 }
 
-static bool check_collection_unchanged(struct operation *op, const struct lead *co, struct error *err) {
+[[nodiscard]] static bool check_collection_unchanged(struct operation *op, const struct lead *co, struct error *err) {
   struct routing *current;
   if (!version_check_database(op, co->sh, co->r, co->r->db, err) ||
       !metadata_load(op, co->sh->metadata, co->r->ns, &current, err))
@@ -269,7 +271,7 @@ static bool check_collection_unchanged(struct operation *op, const struct lead *
 }
 
 // Records the switch, blocks all shards, and then decides or abandons the try. The caller holds the DDL lock.
-static bool switch_under_lock(struct operation *op, struct switch_state *s, struct error *err) {
+[[nodiscard]] static bool switch_under_lock(struct operation *op, struct switch_state *s, struct error *err) {
   struct lead *co = s->co;
   const char *ns = co->r->ns;
   bson_t *doc = ddl_document(op->arena, ns, KEY_CHANGE);
@@ -287,7 +289,7 @@ static bool switch_under_lock(struct operation *op, struct switch_state *s, stru
 }
 
 // Lets writes run for `ms` before the next try. Fails with LockTimeout if no try has succeeded for MAX_WAIT_MS.
-static bool back_off(struct operation *op, struct switch_state *s, int64_t ms, struct error *err) {
+[[nodiscard]] static bool back_off(struct operation *op, struct switch_state *s, int64_t ms, struct error *err) {
   if (s->tries == 1) {
     s->first_try_ms = clock_mono_ms();
     log_info("RESHARD", "A change of the shard key is waiting for long writes and transactions to finish",
@@ -306,7 +308,7 @@ static bool back_off(struct operation *op, struct switch_state *s, int64_t ms, s
   return true;
 }
 
-static bool try_to_switch(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool try_to_switch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct switch_state *s = ctx;
   struct shard *sh = s->co->sh;
   const char *ns = s->co->r->ns;

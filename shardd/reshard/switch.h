@@ -17,10 +17,11 @@
 
 // Waits until the copy, if there is one, has caught up. Then blocks all shards and performs the switch. `commit` is the
 // command for the config server, and `outcome` describes the shards' work after it (swap.h).
-bool switch_over(struct operation *op, struct lead *co, const bson_t *commit, const bson_t *outcome, struct error *err);
+[[nodiscard]] bool switch_over(struct operation *op, struct lead *co, const bson_t *commit, const bson_t *outcome,
+                               struct error *err);
 
 // Resumes a recorded switch. This is its ddl_steps function.
-bool switch_resume(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *rejection,
-                   struct error *err);
+[[nodiscard]] bool switch_resume(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                                 struct error *rejection, struct error *err);
 
 #endif

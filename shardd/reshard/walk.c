@@ -32,7 +32,7 @@ void walk_free(struct walk *w) {
   id_set_free(&w->returned);
 }
 
-static bool next_file(struct walk *w, struct error *err) {
+[[nodiscard]] static bool next_file(struct walk *w, struct error *err) {
   struct collection *c = walk_collection(w, err);
   if (!c) return false;
   for (size_t i = 0; i < c->n_files && !w->scan; i++) {
@@ -47,7 +47,7 @@ static bool next_file(struct walk *w, struct error *err) {
 
 // Checks why a file's scan has ended. It is no error if the file was removed, because it then had only orphans or was
 // merged into another file.
-static bool check_end_of_file(const struct walk *w, struct error *err) {
+[[nodiscard]] static bool check_end_of_file(const struct walk *w, struct error *err) {
   if (err->code != ERR_QueryPlanKilled) return !err->code;
   const struct collection *c = walk_collection(w, err);
   return c && !collection_file(c, w->file);

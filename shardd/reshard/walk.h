@@ -22,12 +22,12 @@ struct walk {
 
 // Advances by one row, which is selected with the probability `share`. *doc is a copy in `a`. It is NULL if the row is
 // an orphan or is not selected, and at the end of a file or of the walk.
-bool walk_next(struct operation *op, struct walk *w, double share, struct arena *a, const bson_t **doc,
-               struct error *err);
+[[nodiscard]] bool walk_next(struct operation *op, struct walk *w, double share, struct arena *a, const bson_t **doc,
+                             struct error *err);
 void walk_save(struct walk *w); // Call it before yielding outside walk_next().
 void walk_free(struct walk *w);
 bool walk_owns(const struct walk *w, struct arena *a, const bson_t *doc); // Returns false for an orphan.
 // Returns the collection, which is valid until the next yield. Fails with NULL if it was dropped.
-struct collection *walk_collection(const struct walk *w, struct error *err);
+[[nodiscard]] struct collection *walk_collection(const struct walk *w, struct error *err);
 
 #endif

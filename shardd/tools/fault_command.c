@@ -3,7 +3,7 @@
 #include "common/tools/control/fault_command.h"
 #include "shardd/shard.h"
 
-static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
+[[nodiscard]] static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
   const struct shard *sh = shard_of(r);
   struct arena *a = r->op->arena;
   const char *own = discovery_connection_string(a, repl_config(sh->node.repl));
@@ -15,7 +15,7 @@ static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct 
   return true;
 }
 
-static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
   return fault_command_run(r, find_seeds, reply, err);
 }
 

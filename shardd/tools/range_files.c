@@ -62,8 +62,8 @@ static void add_all_files(struct arena *a, const struct collection *c, struct pi
   p->counted = true;
 }
 
-static bool add_range(struct arena *a, const struct survey *s, const bson_t *min, const bson_t *max, size_t position,
-                      struct pieces *p, struct error *err) {
+[[nodiscard]] static bool add_range(struct arena *a, const struct survey *s, const bson_t *min, const bson_t *max,
+                                    size_t position, struct pieces *p, struct error *err) {
   const struct collection *c = s->collection;
   if (!shard_key_is_bound(&s->key, min) || !shard_key_is_bound(&s->key, max))
     return error_set(err, ERR_BadValue, "The range %s does not fit the shard key", range_text(a, min, max));
@@ -107,7 +107,8 @@ static void count_document(const struct survey *s, struct pieces *p, struct aren
 
 // Counts all pieces in one scan, because a scan for each piece would seek in every file. The index of a hashed key can
 // have been dropped, and the scan then reads the documents.
-static bool count_pieces(struct operation *op, const struct survey *s, struct pieces *p, struct error *err) {
+[[nodiscard]] static bool count_pieces(struct operation *op, const struct survey *s, struct pieces *p,
+                                       struct error *err) {
   if (!s->count || p->counted || !p->n) return true;
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
@@ -160,7 +161,7 @@ static void append_files(struct arena *a, const struct survey *s, struct pieces 
   bson_array_end(to, &files);
 }
 
-static bool append_ranges(struct request *r, const struct survey *s, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_ranges(struct request *r, const struct survey *s, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct pieces pieces = {0};
   struct bson_array rows = {.bson = arena_bson(a)};
@@ -190,8 +191,8 @@ static void add_staged_file(struct arena *a, const struct survey *s, const uint8
   p->counted = true;
 }
 
-static bool add_task(struct operation *op, const struct survey *s, const struct range_deletion_doc *t,
-                     struct bson_array *rows, struct error *err) {
+[[nodiscard]] static bool add_task(struct operation *op, const struct survey *s, const struct range_deletion_doc *t,
+                                   struct bson_array *rows, struct error *err) {
   struct arena *a = op->arena;
   struct pieces pieces = {0};
   bool incoming = t->pending && strcmp(t->donor, s->sh->name) != 0;
@@ -208,7 +209,7 @@ static bool add_task(struct operation *op, const struct survey *s, const struct 
   return op_yield_if_due(op, err);
 }
 
-static bool append_tasks(struct operation *op, const struct survey *s, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_tasks(struct operation *op, const struct survey *s, bson_t *reply, struct error *err) {
   struct arena *a = op->arena;
   struct bson_array rows = {.bson = arena_bson(a)};
   struct range_deletion_doc task;
@@ -231,7 +232,7 @@ static void append_location(struct request *r, const struct collection *c, bson_
   if (f) BSON_APPEND_UTF8(reply, "file", file_name(a, f));
 }
 
-static bool run_range_files(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_range_files(struct request *r, bson_t *reply, struct error *err) {
   struct survey s = {.sh = shard_of(r), .count = doc_bool(r->body, "count", false)};
   struct store *store = s.sh->node.store;
   uint8_t uuid[16];

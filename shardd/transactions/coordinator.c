@@ -159,7 +159,8 @@ static void delete_decision_if_delivered(struct operation *op, const struct coor
 
 // --- coordinateCommitTransaction ---
 
-static bool read_participants(struct request *r, struct coordination *c, const bson_t *list, struct error *err) {
+[[nodiscard]] static bool read_participants(struct request *r, struct coordination *c, const bson_t *list,
+                                            struct error *err) {
   c->others = arena_zalloc(r->op->arena, (bson_count_keys(list) + 1) * sizeof *c->others);
   for (bson_iter_t it = doc_iter(list); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_TypeMismatch, "participants must be documents");
@@ -193,7 +194,7 @@ static bool find_commit_time(struct request *r, uint64_t *time) {
 }
 
 // Succeeds if the transaction has committed. Fails with NoSuchTransaction if it can never commit (rule T4).
-static bool reply_with_outcome(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool reply_with_outcome(struct request *r, bson_t *reply, struct error *err) {
   uint64_t time = 0;
   bool committed = transaction_outcome(r, find_commit_time, &time, err);
   if (committed && time) doc_append_ts(reply, "commitTimestamp", time);
@@ -202,7 +203,7 @@ static bool reply_with_outcome(struct request *r, bson_t *reply, struct error *e
 }
 
 // Runs the first phase. Succeeds only if every other participant has logged its prepare record (rule T1).
-static bool prepare_all(struct request *r, struct coordination *c, int64_t expiry_ms, struct error *err) {
+[[nodiscard]] static bool prepare_all(struct request *r, struct coordination *c, int64_t expiry_ms, struct error *err) {
   if (!fail_point_pause(r->op, FAIL_hangBeforeWritingParticipantList, err)) return false;
   // MongoDB's coordinator first stores the list of participants on a majority. If it has no majority, its step-down
   // therefore aborts the transaction.
@@ -269,7 +270,8 @@ static void deliver_in_background(const struct coordination *original) {
 }
 
 // Prepares the other participants, logs the decision and delivers it. Returns true if the transaction has committed.
-static bool decide(struct request *r, struct coordination *c, struct transaction *t, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool decide(struct request *r, struct coordination *c, struct transaction *t, bson_t *reply,
+                                 struct error *err) {
   struct error interruption;
   // As on MongoDB, the end of the transaction's lifetime also ends the wait for a frozen participant.
   COORDINATED_WORK(r->op, "two-phase commit", .until_ms = transaction_expiry_ms(t));
@@ -306,7 +308,7 @@ static void redeliver_for_router(struct request *r, bson_t *reply) {
   if (doc && find_decision_document(r)) BSON_APPEND_BOOL(reply, "undelivered", true);
 }
 
-static bool coordinate(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool coordinate(struct request *r, bson_t *reply, struct error *err) {
   struct coordination c = {
       .sh = shard_of(r), .txn_number = r->txn_number, .displaced = doc_has(r->body, DISPLACED_FIELD)};
   bson_t list;

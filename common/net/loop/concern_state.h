@@ -46,6 +46,6 @@ struct concern_state *operation_concern(struct operation *op);
 // Takes MAJORITY_WAITS_FIELD and READ_TIME_FIELD from a member's reply.
 void operation_note_concern(struct operation *op, const bson_t *reply);
 // Fails if an earlier write of the operation is unconfirmed. Call it before each further write.
-bool operation_may_write(struct operation *op, struct error *err);
+[[nodiscard]] bool operation_may_write(struct operation *op, struct error *err);
 
 #endif

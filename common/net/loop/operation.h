@@ -63,7 +63,7 @@ struct operation *operation_find(struct loop *l, uint64_t id);
 // Sets the deadline to `ms` from now, unless the current deadline is earlier. The old deadline is never restored.
 void op_deadline_in(struct operation *op, int64_t ms, int32_t code);
 // Fails if the operation was killed or its deadline has passed. Does not yield.
-bool op_check(struct operation *op, struct error *err);
+[[nodiscard]] bool op_check(struct operation *op, struct error *err);
 
 // The following waits fail if the operation is killed or its deadline passes. trace.h says how to name a wait.
 //
@@ -71,11 +71,11 @@ bool op_check(struct operation *op, struct error *err);
 // therefore discard the result of a sleep or a yield, and it then loses only the pause. But a failed wait does not yield,
 // so a loop that waits for another fiber must end at the failure, or else it blocks the whole process. A job without a
 // deadline can also reset `killed` before each wait, as those do that wait for their own fibers to end.
-bool op_sleep(struct operation *op, int64_t ms, struct error *err);
+[[nodiscard]] bool op_sleep(struct operation *op, int64_t ms, struct error *err);
 // Lets the other fibers run once. Also fails if the command has exceeded its memory limit.
-bool op_yield(struct operation *op, struct error *err);
+[[nodiscard]] bool op_yield(struct operation *op, struct error *err);
 // Yields if the fiber has run for more than a millisecond.
-bool op_yield_if_due(struct operation *op, struct error *err);
+[[nodiscard]] bool op_yield_if_due(struct operation *op, struct error *err);
 // Returns true if a yield is due, so that the caller can save its scans first. Does not yield.
 bool op_yield_due(const struct operation *op);
 
@@ -91,17 +91,19 @@ void op_end_siblings(const struct operation *op);
 // Calls step() until it fails or sets *more to false. *more is true before each call. Each call gets a new op->arena,
 // so the memory of a long loop does not accumulate, and the locks of a failed step are released. The extra fields of
 // err are copied to the original arena.
-bool op_in_batches(struct operation *op, bool (*step)(struct operation *op, void *ctx, bool *more, struct error *err),
-                   void *ctx, struct error *err);
+[[nodiscard]] bool op_in_batches(struct operation *op,
+                                 bool (*step)(struct operation *op, void *ctx, bool *more, struct error *err),
+                                 void *ctx, struct error *err);
 
 // A condition variable for fibers. A signal is not remembered, so check the condition, wait, and check it again. The
 // event must stay at its address while a fiber waits on it.
 struct event {
   struct wait *first;
 };
-bool event_wait(struct operation *op, struct event *e, struct error *err);
+[[nodiscard]] bool event_wait(struct operation *op, struct event *e, struct error *err);
 // Like event_wait(), but after `ms` it sets *timed_out and returns false without an error.
-bool event_wait_for(struct operation *op, struct event *e, int64_t ms, bool *timed_out, struct error *err);
+[[nodiscard]] bool event_wait_for(struct operation *op, struct event *e, int64_t ms, bool *timed_out,
+                                  struct error *err);
 void event_signal(struct event *e); // Wakes all current waiters. Does not yield.
 
 // A lock that fibers acquire in order of arrival. Use it to serialize long work, such as refreshes, and not to protect
@@ -110,7 +112,7 @@ struct mutex {
   bool held;
   struct event freed;
 };
-bool mutex_lock(struct operation *op, struct mutex *m, struct error *err);
+[[nodiscard]] bool mutex_lock(struct operation *op, struct mutex *m, struct error *err);
 void mutex_unlock(struct mutex *m);
 
 #endif

@@ -14,6 +14,6 @@ int64_t period_effective_ms(int64_t period_ms);
 // Returns the milliseconds until the loop's time is the next multiple of the effective period. The result is at least 1.
 int64_t period_remaining_ms(struct operation *op, int64_t period_ms);
 // Sleeps until that time. Fails as op_sleep() does.
-bool op_sleep_periodic(struct operation *op, int64_t period_ms, struct error *err);
+[[nodiscard]] bool op_sleep_periodic(struct operation *op, int64_t period_ms, struct error *err);
 
 #endif

@@ -133,7 +133,7 @@ const char *wait_scope_text(const struct wait_scope *s, char *text, size_t size)
 // Appends " while waiting for <condition>" to a timeout error that names no condition yet. The waits of operation.h do
 // that themselves. If the operation's deadline has passed, later errors of op_check() name the same condition, also in
 // the parent operations. Leaves other errors unchanged, accepts NULL for `err`, and returns false.
-bool wait_name_timeout(struct operation *op, struct error *err) __attribute__((cold));
+[[nodiscard]] bool wait_name_timeout(struct operation *op, struct error *err) __attribute__((cold));
 
 // Returns the trace of the operation or of its parent, or NULL if it runs neither a request nor a traced job.
 struct trace *operation_trace(const struct operation *op);

@@ -41,7 +41,7 @@ static enum wait_outcome wait_for(struct operation *op, struct event *e, int64_t
   return park(op, e, at_ms);
 }
 
-static bool may_wait(struct operation *op, struct error *err) {
+[[nodiscard]] static bool may_wait(struct operation *op, struct error *err) {
   return op_check(op, err) || wait_name_timeout(op, err);
 }
 

@@ -6,14 +6,14 @@
 #include "common/net/loop/operation_internal.h"
 #include "common/net/scripts/workers.h"
 
-static bool look_and_yield(struct budget *b, struct error *err) {
+[[nodiscard]] static bool look_and_yield(struct budget *b, struct error *err) {
   struct operation *op = b->ctx;
   if (!op_yield_due(op)) return op_check(op, err) && memory_check(err);
   if (b->save) b->save(b->save_ctx);
   return op_yield(op, err);
 }
 
-static bool look_and_pause(struct budget *b, struct error *err) {
+[[nodiscard]] static bool look_and_pause(struct budget *b, struct error *err) {
   if (!memory_check(err)) return false;
   if (!op_yield_due(b->ctx)) return true;
   b->paused = true;
@@ -22,7 +22,7 @@ static bool look_and_pause(struct budget *b, struct error *err) {
 
 // This runs in the thread pool while the loop's thread may kill the operation. No timer ticks in the pool, so the
 // function adds a debt that makes every budget_spend() call it again.
-static bool look_from_pool(struct budget *b, struct error *err) {
+[[nodiscard]] static bool look_from_pool(struct budget *b, struct error *err) {
   const struct operation *op = b->ctx;
   int32_t code = __atomic_load_n(&op->killed, __ATOMIC_RELAXED);
   if (!code && clock_mono_ms() >= op->deadline_ms) code = op->deadline_code;
@@ -33,8 +33,8 @@ static bool look_from_pool(struct budget *b, struct error *err) {
 
 // Runs a script. Most calls finish in less time than it takes to save and resume a scan, so the thread first blocks for
 // up to PATIENCE_US before it yields.
-static const bson_t *run_script(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
-                                struct error *err) {
+[[nodiscard]] static const bson_t *run_script(struct budget *b, const bson_t *call, const bson_t *scope,
+                                              struct arena *a, struct error *err) {
   enum { PATIENCE_US = 500 };
   if (!budget_spend(b, BUDGET_ROUND, err)) return NULL; // spend first, so that a pause never discards a result
   const bson_t *answer = b->paused ? NULL : workers_try(b->ctx, call, scope, PATIENCE_US, a);

@@ -22,6 +22,6 @@ void work_rests(struct budget *b);
 
 // Runs job(arg) in the thread pool for an evaluation that may yield. Returns false if the operation was interrupted
 // meanwhile.
-bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err);
+[[nodiscard]] bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err);
 
 #endif

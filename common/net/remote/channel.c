@@ -98,12 +98,12 @@ void channel_fail(struct channel *c, int32_t code, const char *text) {
   if (c->on_fail) c->on_fail(c->ctx, c);
 }
 
-static bool failure(const struct channel *c, struct error *err) {
+[[nodiscard]] static bool failure(const struct channel *c, struct error *err) {
   return error_set(err, c->fail_code, "%s", c->fail_text);
 }
 
 // Waits for c->progress; false when until_ms passes first or the operation ends.
-static bool wait_progress(struct operation *op, struct channel *c, int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool wait_progress(struct operation *op, struct channel *c, int64_t until_ms, struct error *err) {
   bool timed_out;
   int64_t left = until_ms == INT64_MAX ? INT64_MAX : until_ms - loop_now_ms(op->loop);
   if (event_wait_for(op, &c->progress, left, &timed_out, err)) return true;
@@ -321,7 +321,8 @@ static struct channel *start_connecting(struct loop *l, const char *host, bool c
 
 // Performs the TLS handshake. It returns false in the same cases as wait_progress(). A failed handshake fails the
 // channel instead.
-static bool start_tls(struct operation *op, struct channel *c, const char *host, int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool start_tls(struct operation *op, struct channel *c, const char *host, int64_t until_ms,
+                                    struct error *err) {
   const struct tls *tls = loop_security(op->loop)->tls;
   const char *name;
   int port;

@@ -57,8 +57,8 @@ void opening_fail(struct opening *o, int32_t code, const char *text);
 // Connects to the first address of `host` that accepts, with TLS if the loop's settings require it. `until_ms` is in
 // loop_now_ms() time. `o` lets another fiber cancel the attempt, and it may be NULL. After a success, o->c is still the
 // channel. Returns NULL with HostUnreachable, HostNotFound, NetworkTimeout or the operation's interruption.
-struct channel *channel_open(struct operation *op, const char *host, uint8_t *scratch, struct opening *o,
-                             int64_t until_ms, struct error *err);
+[[nodiscard]] struct channel *channel_open(struct operation *op, const char *host, uint8_t *scratch, struct opening *o,
+                                           int64_t until_ms, struct error *err);
 // Closes the channel and drops its unsent bytes. No callback runs afterwards. No fiber may be waiting on it.
 void channel_close(struct channel *c);
 // Makes the channel unusable, and wakes the fiber that waits on it.
@@ -70,6 +70,7 @@ void channel_fail(struct channel *c, int32_t code, const char *text);
 [[nodiscard]] bool channel_send(struct channel *c, struct buf *bytes, bool *sent);
 size_t channel_backlog(const struct channel *c);
 // Waits for one whole message other than a notice. The message then belongs to the caller.
-bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message, struct error *err);
+[[nodiscard]] bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message,
+                                   struct error *err);
 
 #endif

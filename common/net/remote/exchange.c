@@ -28,7 +28,8 @@ static bool send_command(struct remotes *r, struct channel *c, const struct remo
 }
 
 // Parses a reply, which then belongs to the arena.
-static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, const bson_t **reply,
+                                     struct error *err) {
   struct buf *held = arena_memdup(a, &bytes, sizeof bytes);
   arena_on_free(a, buf_release, held);
   struct message *m = arena_alloc(a, sizeof *m);
@@ -47,8 +48,8 @@ static bool may_outlive_client(struct operation *op, const struct remote_command
 }
 
 // Works like channel_receive(), but suspends the timeout of coordinated work while the host is frozen (frozen.h).
-static bool outwait_freeze(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
-                           struct buf *bytes, struct error *err) {
+[[nodiscard]] static bool outwait_freeze(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
+                                         struct buf *bytes, struct error *err) {
   enum { EXTENSION_MS = 5000 };
   bool is_frozen = false;
   while (!channel_receive(op, c, until_ms, bytes, err)) {
@@ -67,8 +68,9 @@ static bool outwait_freeze(struct operation *op, struct remotes *r, struct chann
 // The other side has the same maxTimeMS, which it began to count a little later. Only its error can say what the command
 // was waiting for, so the reply is awaited briefly beyond the deadline. The caller of an optional command needs that time
 // for the other shards' replies.
-static bool receive(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
-                    int64_t until_ms, struct buf *bytes, struct error *err) {
+[[nodiscard]] static bool receive(struct operation *op, struct remotes *r, struct channel *c,
+                                  const struct remote_command *cmd, int64_t until_ms, struct buf *bytes,
+                                  struct error *err) {
   enum { GRACE_MS = 100 };
   int64_t deadline = op->deadline_ms;
   bool limited =
@@ -107,8 +109,8 @@ bool exchange(struct operation *op, struct remotes *r, struct channel *c, const 
 // --- logging in as a member of the cluster ---
 
 // Sends *message in the command, and replaces it by the answer.
-static bool sasl_step(struct operation *op, struct remotes *r, struct channel *c, bson_t *body, const char **message,
-                      int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool sasl_step(struct operation *op, struct remotes *r, struct channel *c, bson_t *body,
+                                    const char **message, int64_t until_ms, struct error *err) {
   struct remote_command cmd = {.db = MEMBER_DB, .body = body};
   const bson_t *reply;
   bool sent;
@@ -118,8 +120,8 @@ static bool sasl_step(struct operation *op, struct remotes *r, struct channel *c
   return *message || error_set(err, ERR_AuthenticationFailed, "the other side does not speak SCRAM");
 }
 
-static bool log_in_with(struct operation *op, struct remotes *r, struct channel *c, const struct scram_keys *key,
-                        int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool log_in_with(struct operation *op, struct remotes *r, struct channel *c,
+                                      const struct scram_keys *key, int64_t until_ms, struct error *err) {
   struct scram s = {.arena = op->arena};
   bson_t *first = arena_bson(op->arena), *second = arena_bson(op->arena);
   BCON_APPEND(first, "saslStart", BCON_INT32(1), "mechanism", BCON_UTF8(scram_name(key->hash)), "options", "{",

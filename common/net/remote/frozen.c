@@ -18,8 +18,8 @@ static struct failed_wait {
 } failed_waits[MAX_REPORTED];
 static size_t next_failed_wait;
 
-static bool await_ping(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms,
-                       struct error *err) {
+[[nodiscard]] static bool await_ping(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms,
+                                     struct error *err) {
   struct remote_command cmd = {.db = "admin", .timeout_ms = timeout_ms};
   if (!host || !frozen_call_waits(op, &cmd)) return true;
   bson_t *ping = arena_bson(op->arena);

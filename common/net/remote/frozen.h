@@ -31,15 +31,15 @@ static inline bool frozen_call_waits(struct operation *op, const struct remote_c
 // Call it with the config primary before work that reads the catalog and then changes it. MongoDB reads the catalog from
 // any member, so its change reaches the frozen primary. Here the read would wait for the election, and the change would
 // then reach the successor.
-bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err);
+[[nodiscard]] bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err);
 
 // Waits for at most CONFIG_COMMAND_TIMEOUT_MS while a config secondary is frozen and the monitor still trusts it. If
 // `with_primary` is set, it also waits for the primary, without that limit. The other conditions are those of frozen_await().
 //
 // Call it before a DDL command or a migration. On MongoDB, these read the catalog many times, each time from a random member,
 // so they almost always meet the frozen one.
-bool frozen_await_config(struct operation *op, struct remotes *r, const struct replica_set *config, bool with_primary,
-                         struct error *err);
+[[nodiscard]] bool frozen_await_config(struct operation *op, struct remotes *r, const struct replica_set *config,
+                                       bool with_primary, struct error *err);
 
 // Mark the time in which a DDL command needs a shard's primary. `shard` must stay valid until the end. A failed wait is
 // reported for two more seconds, so that the pause before the next attempt does not look like its end. Only the main

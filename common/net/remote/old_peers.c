@@ -13,7 +13,7 @@
 
 enum { WARNING_MS = 60000 };
 
-static bool refuse(const char *peer, struct error *err) {
+[[nodiscard]] static bool refuse(const char *peer, struct error *err) {
   static _Atomic int64_t next_warning_ms; // the refused daemon keeps trying, and the balancer has its own thread
   (void)error_set(err, ERR_UnsupportedFormat,
                   "%s does not run shardlet " OLDEST_PEER

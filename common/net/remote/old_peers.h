@@ -9,7 +9,7 @@
 #include "common/base/error.h"
 
 // Checks the hello that a member has received. Accepts every client that is not one of shardlet's programs.
-bool old_peers_check_caller(const bson_t *hello, const char *address, struct error *err);
+[[nodiscard]] bool old_peers_check_caller(const bson_t *hello, const char *address, struct error *err);
 
 // Adds this release to a member's reply to another daemon.
 void old_peers_append_release(bson_t *reply);
@@ -19,6 +19,6 @@ bool old_peers_is_recent(const bson_t *reply);
 bool old_peers_needs_build_info(const bson_t *reply);
 // Checks the reply to a daemon's hello. Accepts every server that is not a member of a replica set. `build_info` is the
 // server's reply to that command, or NULL if it is not needed.
-bool old_peers_check_member(const bson_t *reply, const bson_t *build_info, struct error *err);
+[[nodiscard]] bool old_peers_check_member(const bson_t *reply, const bson_t *build_info, struct error *err);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum { LEAST_STALENESS_SECONDS = 90 };
 
-static bool wrong_type(struct error *err, const char *field, const char *expected) {
+[[nodiscard]] static bool wrong_type(struct error *err, const char *field, const char *expected) {
   return error_set(err, ERR_TypeMismatch, "BSON field '%s' is the wrong type, expected type '%s'", field, expected);
 }
 
@@ -26,7 +26,7 @@ bool read_mode_parse(const bson_t *preference, enum read_mode *mode, struct erro
                    name);
 }
 
-static bool check_tags(enum read_mode mode, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_tags(enum read_mode mode, const bson_iter_t *it, struct error *err) {
   bson_iter_t set;
   if (!BSON_ITER_HOLDS_ARRAY(it) || !bson_iter_recurse(it, &set))
     return error_set(err, ERR_TypeMismatch, "$readPreference.tags must be an array of documents");
@@ -41,7 +41,7 @@ static bool check_tags(enum read_mode mode, const bson_iter_t *it, struct error 
 }
 
 // maxStalenessSeconds: 0 means none.
-static bool check_staleness(enum read_mode mode, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_staleness(enum read_mode mode, const bson_iter_t *it, struct error *err) {
   bson_iter_t copy = *it;
   int64_t seconds;
   if (!iter_is_number(it)) return wrong_type(err, "$readPreference.maxStalenessSeconds", "number");
@@ -56,7 +56,7 @@ static bool check_staleness(enum read_mode mode, const bson_iter_t *it, struct e
 }
 
 // Hedged reads are accepted but not performed, because they would not change the result.
-static bool check_hedge(enum read_mode mode, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_hedge(enum read_mode mode, const bson_iter_t *it, struct error *err) {
   if (!BSON_ITER_HOLDS_DOCUMENT(it)) return wrong_type(err, "$readPreference.hedge", "object");
   const bson_t *hedge = ITER_DOC(it);
   return mode != READ_PRIMARY || !doc_bool(hedge, "enabled", true) ||

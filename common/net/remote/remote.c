@@ -130,8 +130,8 @@ static void sweep_if_due(struct remotes *r) {
 // --- a call ---
 
 // Fails if the reply to a hello comes from a member that is too old.
-static bool check_release(struct operation *op, struct remotes *r, struct channel *c, const bson_t *reply,
-                          int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool check_release(struct operation *op, struct remotes *r, struct channel *c, const bson_t *reply,
+                                        int64_t until_ms, struct error *err) {
   if (!r->outgoing) return true; // Only daemons gossip, and the tools may ask any server.
   const bson_t *build_info = NULL;
   if (old_peers_needs_build_info(reply)) {
@@ -144,8 +144,8 @@ static bool check_release(struct operation *op, struct remotes *r, struct channe
 }
 
 // Sends the hello with this process's cluster id, and records the other side's id.
-static bool exchange_ids(struct operation *op, struct remotes *r, struct channel *c, bson_t *hello, int64_t until_ms,
-                         struct error *err) {
+[[nodiscard]] static bool exchange_ids(struct operation *op, struct remotes *r, struct channel *c, bson_t *hello,
+                                       int64_t until_ms, struct error *err) {
   struct remote_command cmd = {.db = "admin", .body = hello};
   const bson_t *reply = NULL;
   bool sent;
@@ -158,8 +158,8 @@ static bool exchange_ids(struct operation *op, struct remotes *r, struct channel
 
 // Fails if the command must not reach the daemon on this connection. The monitor's check is not sufficient, because
 // each new connection to an address can lead to another process.
-static bool check_cluster(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
-                          int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool check_cluster(struct operation *op, struct remotes *r, struct channel *c,
+                                        const struct remote_command *cmd, int64_t until_ms, struct error *err) {
   enum cluster_match match = cluster_id_match(cluster_id_own(), c->cluster);
   if (match == CLUSTER_ACCEPTED || cmd->probe || doc_has(cmd->body, "_isSelf")) return true;
   if (match == CLUSTER_MISSING) { // The daemon may have received an id since the handshake.
@@ -173,8 +173,8 @@ static bool check_cluster(struct operation *op, struct remotes *r, struct channe
 }
 
 // Sends the first command on a new connection, which identifies this process to the peer.
-static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
-                        struct error *err) {
+[[nodiscard]] static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
+                                      struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct sockaddr_storage own = {0};
   (void)uv_tcp_getsockname(&c->tcp, (struct sockaddr *)&own, &(int){sizeof own});
@@ -191,8 +191,8 @@ static bool shake_hands(struct operation *op, struct remotes *r, struct channel 
   return exchange_ids(op, r, c, hello, until_ms, err);
 }
 
-static struct channel *connect_new(struct operation *op, struct remotes *r, struct pool *p, const char *host,
-                                   int64_t until_ms, bool patient, struct error *err) {
+[[nodiscard]] static struct channel *connect_new(struct operation *op, struct remotes *r, struct pool *p,
+                                                 const char *host, int64_t until_ms, bool patient, struct error *err) {
   int64_t latest = loop_now_ms(op->loop) + CONNECT_MS;
   int64_t open_until_ms = until_ms < latest ? until_ms : latest;
   // A frozen host accepts the connection. A patient call then hangs as on a pooled one, so that its outcome does not
@@ -219,8 +219,9 @@ static struct pool *pool_of(struct map *pools, const char *host) {
 }
 
 // Returns a connection for the exclusive use of one call. Sets *fresh if it was opened for this call.
-static struct channel *check_out(struct operation *op, struct remotes *r, struct pool *p, const char *host,
-                                 int64_t until_ms, bool patient, bool *fresh, struct error *err) {
+[[nodiscard]] static struct channel *check_out(struct operation *op, struct remotes *r, struct pool *p,
+                                               const char *host, int64_t until_ms, bool patient, bool *fresh,
+                                               struct error *err) {
   *fresh = false;
   struct channel *c = pool_take_idle(p);
   if (c) return c;
@@ -250,9 +251,9 @@ static int64_t timeout_end_ms(struct operation *op, const struct remote_command 
 }
 
 // Every daemon answers a handshake at once, but a command's silence means something only if notices were promised.
-static bool exchange_traced(struct operation *op, struct remotes *r, struct channel *c,
-                            const struct remote_command *cmd, struct traced_call *call, int64_t until_ms, bool *sent,
-                            const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool exchange_traced(struct operation *op, struct remotes *r, struct channel *c,
+                                          const struct remote_command *cmd, struct traced_call *call, int64_t until_ms,
+                                          bool *sent, const bson_t **reply, struct error *err) {
   if (call) call->expects_messages = c->sends_notices;
   c->call = c->sends_notices ? call : NULL;
   bool ok = exchange(op, r, c, cmd, until_ms, sent, reply, err);
@@ -260,9 +261,9 @@ static bool exchange_traced(struct operation *op, struct remotes *r, struct chan
   return ok;
 }
 
-static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_scope *scope,
-                         const struct remote_command *cmd, bool patient, bool *sent, const bson_t **reply,
-                         struct error *err) {
+[[nodiscard]] static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_scope *scope,
+                                       const struct remote_command *cmd, bool patient, bool *sent, const bson_t **reply,
+                                       struct error *err) {
   const char *host = scope->on;
   if (r->closed) return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   sweep_if_due(r);

@@ -36,8 +36,8 @@ struct remote_command {
 // If a pooled connection fails before anything is written, the call silently tries one new connection. A call that is
 // abandoned at a deadline or a kill closes its connection, which ends the command on the host. If the host belongs to
 // another cluster (cluster_id.h), only probes and _isSelf are sent. Other calls fail with HostUnreachable.
-bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
-                 const bson_t **reply, struct error *err);
+[[nodiscard]] bool remote_call(struct operation *op, struct remotes *r, const char *host,
+                               const struct remote_command *cmd, const bson_t **reply, struct error *err);
 
 // Tries to connect to the host and returns true if all its addresses refuse the connection. The machine is then reachable,
 // and no process listens on the port. Returns false if the attempt succeeds, times out or fails in another way.

@@ -33,13 +33,14 @@ struct remotes {
 };
 
 // Sends one command on a channel and waits for the reply. Sets *sent if any part of the command was sent.
-bool exchange(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
-              int64_t until_ms, bool *sent, const bson_t **reply, struct error *err);
+[[nodiscard]] bool exchange(struct operation *op, struct remotes *r, struct channel *c,
+                            const struct remote_command *cmd, int64_t until_ms, bool *sent, const bson_t **reply,
+                            struct error *err);
 
 // Authenticates a new channel, if this daemon has a key file. Both sides prove that they have the cluster's key. Fails
 // with HostUnreachable if the keys differ.
-bool log_in(struct operation *op, struct remotes *r, struct channel *c, const char *host, int64_t until_ms,
-            struct error *err);
+[[nodiscard]] bool log_in(struct operation *op, struct remotes *r, struct channel *c, const char *host,
+                          int64_t until_ms, struct error *err);
 
 void streams_close(struct remotes *r);
 

@@ -133,7 +133,8 @@ static bool try_select(struct operation *op, const struct replica_set *s, struct
 }
 
 // Reports a failed search. Shards and config servers always get the error of an unreachable set, so that their coordinators wait for the right set to return.
-static bool fail_search(struct operation *op, const struct replica_set *s, enum read_mode mode, struct error *err) {
+[[nodiscard]] static bool fail_search(struct operation *op, const struct replica_set *s, enum read_mode mode,
+                                      struct error *err) {
   bool uninitialized = replica_set_match(s) == CLUSTER_MISSING && cluster_id_is_adopted() && !s->defines_cluster;
   return error_set(err, uninitialized ? ERR_ShardingStateNotInitialized : ERR_FailedToSatisfyReadPreference,
                    "Could not find host matching read preference { mode: \"%s\" } for set %s%s", mode_name(mode),
@@ -143,13 +144,14 @@ static bool fail_search(struct operation *op, const struct replica_set *s, enum 
 #define AWAITS_PRIMARY "a primary of replica set {on}"
 
 // Adds to a timeout what is known about the set's members. Returns false.
-static bool add_cause(struct operation *op, const struct replica_set *s, struct error *err) {
+[[nodiscard]] static bool add_cause(struct operation *op, const struct replica_set *s, struct error *err) {
   if (op->killed) return false;
   struct error plain = *err;
   return error_set(err, plain.code, "%s%s", plain.message, replica_set_cause(op->arena, s));
 }
 
-static bool await_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
+[[nodiscard]] static bool await_member(struct operation *op, struct replica_set *s, struct selection *x,
+                                       struct error *err) {
   int64_t began_ms = loop_now_ms(op->loop);
   WAITING(op, primary, x->mode == READ_PRIMARY ? AWAITS_PRIMARY : "a suitable member of replica set {on}",
           .on = s->name);
@@ -171,7 +173,8 @@ static bool await_member(struct operation *op, struct replica_set *s, struct sel
   return true;
 }
 
-static bool select_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
+[[nodiscard]] static bool select_member(struct operation *op, struct replica_set *s, struct selection *x,
+                                        struct error *err) {
   if (x->preference && !read_preference_check(x->mode, x->preference, err)) return false;
   if (try_select(op, s, x)) return true;
   if (s->waiting++ == 0) {
@@ -253,9 +256,9 @@ bool replica_set_outcome_is_unknown(const struct error *err) {
   return err->code == ERR_FailedToSatisfyReadPreference && err->extra && doc_has(err->extra, OUTCOME_UNKNOWN_FIELD);
 }
 
-static bool call_with_retries(struct operation *op, struct replica_set *s, enum read_mode mode,
-                              const bson_t *preference, bool idempotent, const struct remote_command *cmd,
-                              const bson_t **reply, const char **host, struct error *err) {
+[[nodiscard]] static bool call_with_retries(struct operation *op, struct replica_set *s, enum read_mode mode,
+                                            const bson_t *preference, bool idempotent, const struct remote_command *cmd,
+                                            const bson_t **reply, const char **host, struct error *err) {
   bool may_have_run;
   struct remote_command sent = *cmd;
   struct error unknown; // the error of an attempt that may have been executed

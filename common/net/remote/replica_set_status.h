@@ -22,7 +22,7 @@ bool replica_set_has_recovering_member(const struct replica_set *s);
 bool replica_set_serves_since(const struct replica_set *s, int64_t since_ms);
 // Asks all members, and waits until replica_set_serves_since() holds or `limit_ms` has passed. Fails only if the
 // operation ends. The caller must keep the set watched. This is the only function here that yields.
-bool replica_set_await_serving(struct operation *op, struct replica_set *s, int64_t since_ms, int64_t limit_ms,
-                               struct error *err);
+[[nodiscard]] bool replica_set_await_serving(struct operation *op, struct replica_set *s, int64_t since_ms,
+                                             int64_t limit_ms, struct error *err);
 
 #endif

@@ -56,7 +56,8 @@ static void on_failed(void *ctx, struct channel *c) {
 
 // Finds out whether the peer is too old. A stream has no hello and can carry no further command, so if the reply does
 // not name a recent release, the handshake of an ordinary call decides.
-static bool learn_release(struct operation *op, struct stream *s, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool learn_release(struct operation *op, struct stream *s, const bson_t *reply,
+                                        struct error *err) {
   if (!s->remotes->outgoing || old_peers_is_recent(reply)) return true;
   struct remote_command cmd = {.db = "admin", .body = doc_of_int32(op->arena, "_isSelf", 1), .timeout_ms = CONNECT_MS};
   if (remote_call(op, s->remotes, s->host, &cmd, &reply, err)) return true;
@@ -64,7 +65,7 @@ static bool learn_release(struct operation *op, struct stream *s, const bson_t *
   return s->peer_is_outdated;
 }
 
-static bool connect_stream(struct operation *op, struct stream *s, struct error *err) {
+[[nodiscard]] static bool connect_stream(struct operation *op, struct stream *s, struct error *err) {
   int64_t until_ms = loop_now_ms(op->loop) + CONNECT_MS;
   bool sent;
   const bson_t *reply;

@@ -133,7 +133,7 @@ static int spawn(pid_t *pid, int *fd) {
   return failure;
 }
 
-static struct worker *start_worker(struct workers *p, struct error *err) {
+[[nodiscard]] static struct worker *start_worker(struct workers *p, struct error *err) {
   struct worker *w = object_new(sizeof *w);
   int failure = spawn(&w->pid, &w->fd);
   if (failure) {
@@ -197,7 +197,7 @@ static struct worker *spare_worker(struct workers *p) {
   return NULL;
 }
 
-static struct worker *acquire(struct operation *op, struct error *err) {
+[[nodiscard]] static struct worker *acquire(struct operation *op, struct error *err) {
   struct workers *p = op->loop->workers;
   struct worker *w = NULL;
   bool ok = p || error_set(err, ERR_CommandNotSupported, "JavaScript is not supported in this program");
@@ -295,7 +295,7 @@ static void on_ready(uv_poll_t *poll, int status, int events) {
   event_signal(&((struct worker *)poll->data)->ready);
 }
 
-static bool wait_until_ready(struct operation *op, struct worker *w, struct error *err) {
+[[nodiscard]] static bool wait_until_ready(struct operation *op, struct worker *w, struct error *err) {
   bool timed_out;
   if (w->broken) return error_set(err, ERR_JSInterpreterFailure, "the process that ran the script has ended");
   (void)uv_poll_start(&w->poll, is_sending(w) ? UV_WRITABLE : UV_READABLE, on_ready);

@@ -25,7 +25,7 @@ const bson_t *workers_try(const struct operation *op, const bson_t *call, const 
 
 // Makes a call and waits for its result. May yield. Returns NULL with the operation's error, with Interrupted after a
 // minute, or with JSInterpreterFailure if the worker has died.
-const bson_t *workers_call(struct operation *op, const bson_t *call, const bson_t *scope, struct arena *a,
-                           struct error *err);
+[[nodiscard]] const bson_t *workers_call(struct operation *op, const bson_t *call, const bson_t *scope, struct arena *a,
+                                         struct error *err);
 
 #endif

@@ -39,7 +39,7 @@ static const char *file_form(struct arena *a, const char *name) {
 
 // --- reading ---
 
-static bool read_spelling(struct arena *a, const char *name, const char **value, struct error *err) {
+[[nodiscard]] static bool read_spelling(struct arena *a, const char *name, const char **value, struct error *err) {
   const char *path = getenv(file_form(a, name));
   *value = is_set(name) ? arena_strdup(a, getenv(name) ?: "") : NULL;
   if (!path || !*path) return true;

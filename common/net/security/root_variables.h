@@ -19,14 +19,14 @@ enum entry_point {
 
 // Reads a variable such as MONGO_INITDB_DATABASE, or the file that its _FILE form names. If neither is set, reads the
 // spelling that begins with MONGODB_. Sets *value to NULL if none is set. Fails with BadValue.
-bool root_variables_read_one(struct arena *a, const char *name, const char **value, struct error *err);
+[[nodiscard]] bool root_variables_read_one(struct arena *a, const char *name, const char **value, struct error *err);
 // Reads the root user's name and password in that way. Sets both results to NULL if the variables are not set.
-bool root_variables_read(struct arena *a, const char **name, const char **password, struct error *err);
+[[nodiscard]] bool root_variables_read(struct arena *a, const char **name, const char **password, struct error *err);
 
 // Fails with BadValue if a variable asks for a password, although the server would have no access control.
 // `is_declined` means that the user has turned off access control explicitly.
-bool root_variables_check(struct arena *a, const struct options *o, enum entry_point entry, bool is_declined,
-                          struct error *err);
+[[nodiscard]] bool root_variables_check(struct arena *a, const struct options *o, enum entry_point entry,
+                                        bool is_declined, struct error *err);
 // Removes the variables from the environment, so that the daemons inherit no password and do not repeat the check.
 void root_variables_forget(void);
 

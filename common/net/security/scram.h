@@ -23,8 +23,8 @@ struct scram_keys {
 
 // Returns the password in the form that the mechanism hashes: MongoDB's digest for SHA-1, and SASLprep for SHA-256.
 // Returns NULL if the password is invalid.
-const char *scram_prepare(struct arena *a, enum scram_hash hash, const char *user, const char *password,
-                          struct error *err);
+[[nodiscard]] const char *scram_prepare(struct arena *a, enum scram_hash hash, const char *user, const char *password,
+                                        struct error *err);
 void scram_keys_init(struct scram_keys *k, enum scram_hash hash); // Sets a random salt and MongoDB's iteration count.
 // Derives the keys. This takes milliseconds by design, so call it in the thread pool or before clients are served.
 void scram_derive(struct scram_keys *k, const char *prepared);

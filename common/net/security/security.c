@@ -42,7 +42,7 @@ const struct option security_options[] = {
 // --- the key file ---
 
 // All daemons use the same salt, so that each derives its keys once and a new connection costs a few hashes.
-static bool add_key(struct security *s, struct buf *text, struct error *err) {
+[[nodiscard]] static bool add_key(struct security *s, struct buf *text, struct error *err) {
   static const char salt[] = "shardlet: the cluster's key.";
   if (text->len < SHORTEST_KEY || text->len > LONGEST_KEY)
     return error_set(err, ERR_BadValue, "a key has %d to %d characters, not %zu", SHORTEST_KEY, LONGEST_KEY, text->len);
@@ -57,7 +57,7 @@ static bool add_key(struct security *s, struct buf *text, struct error *err) {
 }
 
 // Reads one key, or a YAML list of keys. White space and comments are skipped.
-static bool read_keys(const char *at, struct security *s, struct error *err) {
+[[nodiscard]] static bool read_keys(const char *at, struct security *s, struct error *err) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   bool line_begins = true;
   for (int c; (c = (unsigned char)*at++); line_begins = c == '\n' || (line_begins && (isspace(c) || c == '-'))) {
@@ -74,7 +74,7 @@ static bool read_keys(const char *at, struct security *s, struct error *err) {
   return add_key(s, &text, err);
 }
 
-static bool load_key_file(struct arena *a, const char *path, struct security *s, struct error *err) {
+[[nodiscard]] static bool load_key_file(struct arena *a, const char *path, struct security *s, struct error *err) {
   struct error why;
   struct stat about;
   const char *text = text_file_read(a, path, TEXT_SETTINGS, &why);
@@ -87,7 +87,8 @@ static bool load_key_file(struct arena *a, const char *path, struct security *s,
 
 // --- options ---
 
-static bool read_access_control(struct arena *a, const struct options *o, struct security *s, struct error *err) {
+[[nodiscard]] static bool read_access_control(struct arena *a, const struct options *o, struct security *s,
+                                              struct error *err) {
   const char *setting = options_string(o, "security.authorization", "disabled");
   const char *key_file = options_string(o, "keyFile", NULL), *mode = options_string(o, "clusterAuthMode", NULL);
   bool enabled = !strcmp(setting, "enabled");

@@ -25,7 +25,7 @@ extern const struct option security_options[]; // --auth, --keyFile, --tls...; e
 
 // Reads the files that the options name. The result lives in `a`. Returns NULL with BadValue, whose message says how to
 // correct the options.
-const struct security *security_from_options(struct arena *a, const struct options *o, struct error *err);
+[[nodiscard]] const struct security *security_from_options(struct arena *a, const struct options *o, struct error *err);
 
 // Applies the settings to all incoming and outgoing connections of the loop. Call it before the first connection. `s`
 // must outlive the loop.

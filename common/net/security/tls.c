@@ -86,7 +86,7 @@ static void free_tls(void *arg) {
   BIO_meth_free(t->buffers);
 }
 
-static bool unusable(const struct options *o, const char *option, struct error *err) {
+[[nodiscard]] static bool unusable(const struct options *o, const char *option, struct error *err) {
   return error_set(err, ERR_BadValue, "--%s: cannot use %s: %s", option, options_string(o, option, ""), take_reason());
 }
 
@@ -95,7 +95,7 @@ static void free_bio(void *bio) {
 }
 
 // Returns the decoded text of an option's file, because OpenSSL itself cannot read one that was saved as UTF-16.
-static BIO *open_pem(struct arena *a, const struct options *o, const char *option, struct error *err) {
+[[nodiscard]] static BIO *open_pem(struct arena *a, const struct options *o, const char *option, struct error *err) {
   struct error why;
   const char *text = text_file_read(a, options_string(o, option, ""), TEXT_PEM, &why);
   if (!text) return error_null(err, ERR_BadValue, "--%s needs a PEM file: %s", option, why.message);
@@ -130,7 +130,7 @@ static bool use_key(SSL_CTX *ctx, BIO *pem, const char *password) {
   return used;
 }
 
-static bool load_identity(SSL_CTX *ctx, const struct tls *t, bool of_cluster, struct error *err) {
+[[nodiscard]] static bool load_identity(SSL_CTX *ctx, const struct tls *t, bool of_cluster, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const struct options *o = t->options;
   const char *option = of_cluster ? "tlsClusterFile" : own,
@@ -145,7 +145,7 @@ static bool load_identity(SSL_CTX *ctx, const struct tls *t, bool of_cluster, st
 }
 
 // A server sends the names of these authorities, so that a client with several certificates can choose one.
-static bool load_authorities(SSL_CTX *ctx, const struct options *o, struct error *err) {
+[[nodiscard]] static bool load_authorities(SSL_CTX *ctx, const struct options *o, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   BIO *pem = open_pem(a, o, "tlsCAFile", err);
   if (!pem) return false;
@@ -160,8 +160,8 @@ static bool load_authorities(SSL_CTX *ctx, const struct options *o, struct error
 }
 
 // `is_optional` accepts a file without a list.
-static bool load_revocations(SSL_CTX *ctx, const struct options *o, const char *option, bool is_optional,
-                             struct error *err) {
+[[nodiscard]] static bool load_revocations(SSL_CTX *ctx, const struct options *o, const char *option, bool is_optional,
+                                           struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   BIO *pem = open_pem(a, o, option, err);
   if (!pem) return false;
@@ -174,7 +174,7 @@ static bool load_revocations(SSL_CTX *ctx, const struct options *o, const char *
   return is_end_of_blocks(n + is_optional) || unusable(o, option, err);
 }
 
-static bool load_trust(SSL_CTX *ctx, const struct options *o, struct error *err) {
+[[nodiscard]] static bool load_trust(SSL_CTX *ctx, const struct options *o, struct error *err) {
   bool has_authorities = options_has(o, "tlsCAFile");
   if (has_authorities && !load_authorities(ctx, o, err)) return false;
   if (!has_authorities && !SSL_CTX_set_default_verify_paths(ctx)) return unusable(o, "tlsCAFile", err);
@@ -185,7 +185,7 @@ static bool load_trust(SSL_CTX *ctx, const struct options *o, struct error *err)
          X509_STORE_set_flags(SSL_CTX_get_cert_store(ctx), X509_V_FLAG_CRL_CHECK);
 }
 
-static bool disable_protocols(SSL_CTX *ctx, const char *list, struct error *err) {
+[[nodiscard]] static bool disable_protocols(SSL_CTX *ctx, const char *list, struct error *err) {
   static const uint64_t versions[] = {SSL_OP_NO_TLSv1, SSL_OP_NO_TLSv1_1, SSL_OP_NO_TLSv1_2, SSL_OP_NO_TLSv1_3};
   for (; *list; list += 6 + (list[6] == ',')) {
     if (strcspn(list, ",") != 6 || strncmp(list, "TLS1_", 5) != 0 || list[5] < '0' || list[5] > '3')
@@ -214,7 +214,7 @@ static int accept_invalid(int valid, X509_STORE_CTX *store) {
   return 1;
 }
 
-static bool configure(SSL_CTX *ctx, const struct options *o, int verify, struct error *err) {
+[[nodiscard]] static bool configure(SSL_CTX *ctx, const struct options *o, int verify, struct error *err) {
   SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
   SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
   // without session resumption, every connection presents its certificate.
@@ -231,14 +231,14 @@ static int client_verification(const struct options *o) {
   return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
 }
 
-static bool is_in_date(const SSL_CTX *ctx, struct error *err) {
+[[nodiscard]] static bool is_in_date(const SSL_CTX *ctx, struct error *err) {
   const X509 *c = SSL_CTX_get0_certificate(ctx);
   return (X509_cmp_current_time(X509_get0_notBefore(c)) < 0 && X509_cmp_current_time(X509_get0_notAfter(c)) > 0) ||
          error_set(err, ERR_BadValue, "the certificate has expired, or is not valid yet");
 }
 
 // The caller must free *c, even after a failure.
-static bool load_contexts(const struct tls *t, struct contexts *c, struct error *err) {
+[[nodiscard]] static bool load_contexts(const struct tls *t, struct contexts *c, struct error *err) {
   const struct options *o = t->options;
   *c = (struct contexts){SSL_CTX_new(TLS_server_method()), SSL_CTX_new(TLS_client_method())};
   if (!c->incoming || !c->outgoing) return unusable(o, "tlsMode", err);
@@ -263,7 +263,8 @@ static struct tls_client_settings client_settings(struct arena *a, const struct 
                                       .any_host_name = options_has(o, "tlsAllowInvalidHostnames")};
 }
 
-static bool tls_new(struct arena *a, const struct options *o, enum tls_mode mode, struct tls **out, struct error *err) {
+[[nodiscard]] static bool tls_new(struct arena *a, const struct options *o, enum tls_mode mode, struct tls **out,
+                                  struct error *err) {
   struct tls *t = arena_zalloc(a, sizeof *t);
   t->mode = mode;
   t->options = o;

@@ -12,11 +12,11 @@ struct tls; // a process's certificates and settings; any thread may use it
 
 // Reads --tlsMode and the related options. The result lives in `a`, and *out is NULL if TLS is disabled. Fails with
 // BadValue, whose message names the option, its file and the reason.
-bool tls_from_options(struct arena *a, const struct options *o, struct tls **out, struct error *err);
+[[nodiscard]] bool tls_from_options(struct arena *a, const struct options *o, struct tls **out, struct error *err);
 // Does the same for a program that only connects. It ignores --tlsMode, and a certificate is optional.
-bool tls_for_client(struct arena *a, const struct options *o, struct tls **out, struct error *err);
+[[nodiscard]] bool tls_for_client(struct arena *a, const struct options *o, struct tls **out, struct error *err);
 // Reloads the files of those options for all later sessions. It blocks the thread. A failure changes nothing.
-bool tls_rotate(struct tls *t, struct error *err);
+[[nodiscard]] bool tls_rotate(struct tls *t, struct error *err);
 enum tls_mode tls_mode(const struct tls *t); // t may be NULL
 
 // Describes how another client connects like this process. The paths are absolute, or NULL if no such file is needed.

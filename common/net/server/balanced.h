@@ -9,8 +9,8 @@
 
 // Listens on `port` at the server's addresses. on_close runs in the loop with the server's context when such a connection
 // and its last request have ended, unless the server is closing. It must not wait.
-bool server_listen_balanced(struct server *s, int port, void (*on_close)(void *ctx, uint64_t connection),
-                            struct error *err);
+[[nodiscard]] bool server_listen_balanced(struct server *s, int port, void (*on_close)(void *ctx, uint64_t connection),
+                                          struct error *err);
 bool connection_is_balanced(const struct connection *c);
 
 // Returns false if more bytes are needed. Otherwise sets *header to the length of the PROXY header at the beginning of

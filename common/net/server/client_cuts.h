@@ -21,7 +21,7 @@ struct client_cut {
 
 // Sets, replaces or removes the cut of an application, or the cut of all clients if the name is empty. The name must fit
 // the limit. Fails with BadValue if there are too many cuts.
-bool client_cuts_set(const char *application, enum client_cut_mode mode, struct error *err);
+[[nodiscard]] bool client_cuts_set(const char *application, enum client_cut_mode mode, struct error *err);
 // Returns the cuts. If a cut is removed, the last one takes its place in this array.
 const struct client_cut *client_cuts_list(size_t *n);
 // Returns the mode that applies to an application. Its own cut takes precedence over the cut of all clients.

@@ -17,7 +17,7 @@ enum { MAX_DEPARTED_REQUESTS = 1000 };
 void server_select_survivors(struct server *s, bool (*outlives_client)(void *ctx, const bson_t *command), void *ctx);
 
 // Kills the requests that have outlived their clients, and waits for their end. Fails if that wait is interrupted.
-bool server_end_survivors(struct operation *op, struct server *s, struct error *err);
+[[nodiscard]] bool server_end_survivors(struct operation *op, struct server *s, struct error *err);
 
 // Orders a request after the disconnects that have arrived before it. A process that was paused or busy finds requests
 // and disconnects in its sockets together, and the event loop reports them in any order. It could otherwise run a request

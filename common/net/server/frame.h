@@ -19,14 +19,14 @@ struct frame {
 
 // Takes this message's bytes from `data`, and sets *used to their number. Fails if message_length() rejects the header,
 // which `bytes` then holds.
-bool frame_feed(struct frame *f, const uint8_t *data, size_t len, size_t *used, struct error *err);
+[[nodiscard]] bool frame_feed(struct frame *f, const uint8_t *data, size_t len, size_t *used, struct error *err);
 bool frame_whole(const struct frame *f);
 // Returns the size of the whole message after decompression. Returns 0 until enough of it has arrived, so that a header
 // alone reserves no memory.
 size_t frame_weight(const struct frame *f);
 // Checks that a small container has room for the rest of a message whose weight is known. Call it whenever the message has
 // grown, because other messages use the same memory. Fails with ExceededMemoryLimit.
-bool frame_admit(struct frame *f, struct error *err);
+[[nodiscard]] bool frame_admit(struct frame *f, struct error *err);
 // Frees a message whose weight is known, except for its header and flags, and makes the frame skip its remaining bytes.
 void frame_discard(struct frame *f);
 // Returns the whole message, which now belongs to the caller. The frame is then ready for the next message.

@@ -59,7 +59,7 @@ static void on_connection(uv_stream_t *stream, int status) {
   }
 }
 
-static bool listen_error(int port, const char *option, const char *where, int rc, struct error *err) {
+[[nodiscard]] static bool listen_error(int port, const char *option, const char *where, int rc, struct error *err) {
   if (rc == UV_EADDRINUSE) {
     return error_set(err, ERR_SocketException,
                      "cannot listen on %s:%d: address already in use: port %d is taken, choose another with %s", where,
@@ -128,7 +128,8 @@ static int listen_on(struct server *s, struct sockaddr *address, int *port, bool
   return rc;
 }
 
-static bool listen_on_name(struct server *s, const char *name, int *port, bool balanced, struct error *err) {
+[[nodiscard]] static bool listen_on_name(struct server *s, const char *name, int *port, bool balanced,
+                                         struct error *err) {
   const char *option = balanced ? "loadBalancerPort" : "--port";
   uv_getaddrinfo_t lookup;
   struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};

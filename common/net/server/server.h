@@ -24,8 +24,8 @@ typedef void (*server_handler)(void *ctx, struct operation *op, struct connectio
 
 // Starts to listen. An error names the address, the reason and the remedy, as in "port 27017 is taken: choose another
 // with --port".
-struct server *server_listen(struct loop *l, const struct server_options *o, server_handler handler, void *ctx,
-                             struct error *err);
+[[nodiscard]] struct server *server_listen(struct loop *l, const struct server_options *o, server_handler handler,
+                                           void *ctx, struct error *err);
 // Hands a connection to fn if its first four bytes are those of an HTTP request. fn then owns the socket, from which
 // nothing has been read, and it must not yield. Without this call, such bytes are a bad message.
 void server_on_http(struct server *s, void (*fn)(void *ctx, int socket), void *ctx);

@@ -53,7 +53,7 @@ struct pipeline *aggregation_pipeline(struct aggregation *g) {
   return g->pipeline;
 }
 
-static bool next_made(void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_made(void *ctx, const bson_t **doc, struct error *err) {
   struct aggregation *g = ctx;
   arena_reset(g->row);
   *doc = bson_iter_next(&g->made) ? iter_child(g->row, &g->made) : NULL;
@@ -102,9 +102,9 @@ bool file_md5_on_member(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // Opens a stage such as $collStats or $currentOp. These stages have few documents, so all are generated at once.
-static bool open_initial(struct request *r, struct arena *a, const char *ns, const char *stage,
-                         const bson_value_t *argument, struct variables *vars, struct aggregation *g,
-                         struct error *err) {
+[[nodiscard]] static bool open_initial(struct request *r, struct arena *a, const char *ns, const char *stage,
+                                       const bson_value_t *argument, struct variables *vars, struct aggregation *g,
+                                       struct error *err) {
   bson_t *docs = arena_bson(a);
   if (r->transaction && strcmp(stage, "$documents") != 0)
     return error_set(err, ERR_OperationNotSupportedInTransaction,
@@ -120,7 +120,7 @@ static bool open_initial(struct request *r, struct arena *a, const char *ns, con
 
 // Returns the field from which $geoNear measures distances. It is the field of the only 2d index, or else of the only
 // 2dsphere index.
-static const char *field_of_places(const struct collection *c, struct error *err) {
+[[nodiscard]] static const char *field_of_places(const struct collection *c, struct error *err) {
   static const char *const types[] = {"2d", "2dsphere"};
   for (size_t t = 0; t < sizeof types / sizeof *types; t++) {
     const struct index *found = NULL;
@@ -140,8 +140,8 @@ static const char *field_of_places(const struct collection *c, struct error *err
   return error_null(err, ERR_IndexNotFound, "$geoNear requires a 2d or 2dsphere index, but none were found");
 }
 
-static const bson_t *leading_filter(struct arena *a, const struct request *r, const char *ns, struct pipeline *p,
-                                    struct error *err) {
+[[nodiscard]] static const bson_t *leading_filter(struct arena *a, const struct request *r, const char *ns,
+                                                  struct pipeline *p, struct error *err) {
   const char *key;
   if (!pipeline_is_near(p, &key)) {
     const bson_t *filter = pipeline_take_match(p);
@@ -154,8 +154,8 @@ static const bson_t *leading_filter(struct arena *a, const struct request *r, co
 }
 
 // $geoNear needs no index for a measurement field of a time series. Without an index, the query sorts by distance.
-static bool allow_near_scan(struct arena *a, const struct collection *c, const char *key, struct query *q,
-                            struct error *err) {
+[[nodiscard]] static bool allow_near_scan(struct arena *a, const struct collection *c, const char *key, struct query *q,
+                                          struct error *err) {
   struct time_series series;
   struct plan plan;
   struct error unplanned = {0};
@@ -167,9 +167,9 @@ static bool allow_near_scan(struct arena *a, const struct collection *c, const c
   return query_parse_sort(a, nearest_first, q, err);
 }
 
-static bool open_collection(struct request *r, struct arena *a, const bson_t *command, const char *ns,
-                            const bson_t *let, const struct collation *collation, struct aggregation *g,
-                            struct error *err) {
+[[nodiscard]] static bool open_collection(struct request *r, struct arena *a, const bson_t *command, const char *ns,
+                                          const bson_t *let, const struct collation *collation, struct aggregation *g,
+                                          struct error *err) {
   struct query *q = &g->reading.query;
   q->options =
       (struct match_options){.let = let, .collation = collation, .budget = arena_zalloc(a, sizeof(struct budget))};
@@ -216,8 +216,8 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   return true;
 }
 
-static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *command, const char *ns,
-                              struct aggregation **out, struct error *err) {
+[[nodiscard]] static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *command, const char *ns,
+                                            struct aggregation **out, struct error *err) {
   struct aggregation *g = *out = arena_zalloc(a, sizeof *g);
   const bson_t *stages, *let;
   const struct collation *collation;
@@ -251,7 +251,8 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   return true;
 }
 
-static bool open_source(struct request *r, struct arena *a, const char *ns, struct aggregation *g, struct error *err) {
+[[nodiscard]] static bool open_source(struct request *r, struct arena *a, const char *ns, struct aggregation *g,
+                                      struct error *err) {
   bson_value_t argument;
   const char *stage = pipeline_initial_stage(g->pipeline, &argument);
   bool of_records = stage && !strcmp(stage, "$listSessions"); // this stage only filters the stored session records

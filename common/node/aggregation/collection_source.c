@@ -46,7 +46,7 @@ static const bson_t *take_from_batch(struct collection_source *s) {
   return &s->view;
 }
 
-static bool next_document(void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_document(void *ctx, const bson_t **doc, struct error *err) {
   struct collection_source *s = ctx;
   if (!s->waiting) {
     if (!reading_next(*s->op, s->reading, doc, err)) return false;

@@ -37,12 +37,12 @@ static void append_doc(struct stage_request *s, const bson_t *doc) {
   bson_array_add(&s->docs, doc);
 }
 
-static bool needs_collection(const struct stage_request *s, const char *stage, struct error *err) {
+[[nodiscard]] static bool needs_collection(const struct stage_request *s, const char *stage, struct error *err) {
   if (!s->collectionless) return true;
   return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid for '%s'; a collection is required.", stage);
 }
 
-static bool needs_database(const struct stage_request *s, const char *stage, struct error *err) {
+[[nodiscard]] static bool needs_database(const struct stage_request *s, const char *stage, struct error *err) {
   if (s->collectionless) return true;
   return error_set(err, ERR_InvalidNamespace, "%s must be run against a database: {aggregate: 1}", stage);
 }
@@ -59,8 +59,8 @@ static bool exists_outside_store(const struct stage_request *s) {
          !chunk_version_is_unsharded(&version);
 }
 
-static bool coll_stats_part(struct stage_request *s, const struct collection *c, const bson_iter_t *part, bson_t *out,
-                            struct error *err) {
+[[nodiscard]] static bool coll_stats_part(struct stage_request *s, const struct collection *c, const bson_iter_t *part,
+                                          bson_t *out, struct error *err) {
   struct node *n = request_node(s->r);
   const char *name = bson_iter_key(part);
   const bson_t *options = iter_child(s->arena, part);
@@ -100,7 +100,7 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
   return true;
 }
 
-static bool coll_stats(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool coll_stats(struct stage_request *s, struct error *err) {
   struct node *n = request_node(s->r);
   struct access *access;
   if (!needs_collection(s, "$collStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err)) return false;
@@ -119,7 +119,7 @@ static bool coll_stats(struct stage_request *s, struct error *err) {
 
 // --- $indexStats ---
 
-static bool index_stats(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool index_stats(struct stage_request *s, struct error *err) {
   struct node *n = request_node(s->r);
   struct access *access;
   if (!needs_collection(s, "$indexStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err)) return false;
@@ -143,7 +143,7 @@ static bool index_stats(struct stage_request *s, struct error *err) {
 
 // --- $currentOp, sessions, $documents ---
 
-static bool current_op(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool current_op(struct stage_request *s, struct error *err) {
   if (!needs_database(s, "$currentOp", err)) return false;
   if (strcmp(s->r->db, "admin")) {
     return error_set(err, ERR_InvalidNamespace,
@@ -156,19 +156,19 @@ static bool current_op(struct stage_request *s, struct error *err) {
   return current_ops(s->r, &wanted, s->docs.bson, err);
 }
 
-static bool query_stats(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool query_stats(struct stage_request *s, struct error *err) {
   return query_stats_list(dispatcher_profile(request_node(s->r)->dispatcher)->queries, s->r, s->value, s->docs.bson,
                           err);
 }
 
-static bool local_sessions(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool local_sessions(struct stage_request *s, struct error *err) {
   if (!needs_database(s, "$listLocalSessions", err)) return false;
   logical_sessions_append(request_node(s->r)->sessions, s->docs.bson);
   return true;
 }
 
 // Returns no documents, because there is no plan cache. It only checks that the collection exists.
-static bool plan_cache_stats(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool plan_cache_stats(struct stage_request *s, struct error *err) {
   enum { NO_COLLECTION = 50933 };
   struct access *access;
   if (!needs_collection(s, "$planCacheStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err))
@@ -177,7 +177,7 @@ static bool plan_cache_stats(struct stage_request *s, struct error *err) {
          error_set(err, NO_COLLECTION, "collection '%s' does not exist", s->ns);
 }
 
-static bool documents(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool documents(struct stage_request *s, struct error *err) {
   if (!needs_database(s, "$documents", err)) return false;
   struct expression *e = expression_parse(s->arena, s->value, s->vars, err);
   bson_t *nothing = arena_bson(s->arena);
@@ -191,7 +191,7 @@ static bool documents(struct stage_request *s, struct error *err) {
   return true;
 }
 
-static bool cluster_catalog(struct stage_request *s, struct error *err) {
+[[nodiscard]] static bool cluster_catalog(struct stage_request *s, struct error *err) {
   struct node *n = request_node(s->r);
   struct catalog_listing l = {.r = s->r, .dispatcher = n->dispatcher, .rows = {.bson = s->docs.bson}};
   if (node_cluster_role(n, s->arena))

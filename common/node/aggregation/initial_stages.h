@@ -6,7 +6,8 @@
 #include "common/query/expression/expression.h"
 
 // Appends the stage's documents to the array `docs`. ns: "db.coll" or "db.$cmd.aggregate". May yield.
-bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,
-                             const bson_value_t *argument, struct variables *vars, bson_t *docs, struct error *err);
+[[nodiscard]] bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,
+                                           const bson_value_t *argument, struct variables *vars, bson_t *docs,
+                                           struct error *err);
 
 #endif

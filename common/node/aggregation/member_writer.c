@@ -4,8 +4,8 @@
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 
-static bool command(struct operation *op, void *daemon, const char *db, const bson_t *body, const bson_t **reply,
-                    struct error *err) {
+[[nodiscard]] static bool command(struct operation *op, void *daemon, const char *db, const bson_t *body,
+                                  const bson_t **reply, struct error *err) {
   struct node *n = daemon;
   bson_t *answer = arena_bson(op->arena);
   *reply = answer;
@@ -19,7 +19,7 @@ static bool command(struct operation *op, void *daemon, const char *db, const bs
   return remote_call(op, n->remotes, primary, &(struct remote_command){.db = db, .body = own}, reply, err);
 }
 
-static bool shard_key(struct request *r, const char *ns, const bson_t **pattern, struct error *err) {
+[[nodiscard]] static bool shard_key(struct request *r, const char *ns, const bson_t **pattern, struct error *err) {
   const struct collection *c = store_collection(request_node(r)->store, ns);
   *pattern = c && !bson_empty(c->shard_key) ? doc_copy(r->op->arena, c->shard_key) : NULL;
   return true;

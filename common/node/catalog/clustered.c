@@ -8,7 +8,7 @@
 #include "common/node/indexes/ttl.h"
 #include "common/store/catalog/description.h"
 
-static bool check_fields(const bson_t *spec, struct error *err) {
+[[nodiscard]] static bool check_fields(const bson_t *spec, struct error *err) {
   static const char *const known[] = {"v", "key", "name", "unique"}, *const needed[] = {"key", "unique"};
   for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);) {
     bool found = false;
@@ -24,7 +24,7 @@ static bool check_fields(const bson_t *spec, struct error *err) {
   return true;
 }
 
-static bool check_index(const bson_t *spec, struct error *err) {
+[[nodiscard]] static bool check_index(const bson_t *spec, struct error *err) {
   bson_t key;
   if (!check_fields(spec, err)) return false;
   if (!doc_doc(spec, "key", &key) || bson_count_keys(&key) != 1 || doc_i64(&key, "_id", 0) != 1)

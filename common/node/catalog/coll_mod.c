@@ -43,7 +43,8 @@ struct index_change {
   int32_t expiry;
 };
 
-static bool take_field(struct arena *a, const bson_iter_t *it, struct index_change *out, struct error *err) {
+[[nodiscard]] static bool take_field(struct arena *a, const bson_iter_t *it, struct index_change *out,
+                                     struct error *err) {
   const char *field = bson_iter_key(it);
   struct flag *flag = !strcmp(field, "hidden")          ? &out->hidden
                       : !strcmp(field, "unique")        ? &out->unique
@@ -75,7 +76,8 @@ static bool take_field(struct arena *a, const bson_iter_t *it, struct index_chan
                               "BSON field 'collMod.index.%s' is the wrong type, expected type '%s'", field, wanted);
 }
 
-static bool parse_index(struct arena *a, const bson_t *spec, struct index_change *out, struct error *err) {
+[[nodiscard]] static bool parse_index(struct arena *a, const bson_t *spec, struct index_change *out,
+                                      struct error *err) {
   for (bson_iter_t it = doc_iter(spec); bson_iter_next(&it);)
     if (!BSON_ITER_HOLDS_NULL(&it) && !take_field(a, &it, out, err)) return false;
   if (out->name && out->key) return error_set(err, ERR_InvalidOptions, "Cannot specify both key pattern and name.");
@@ -91,8 +93,8 @@ static bool parse_index(struct arena *a, const bson_t *spec, struct index_change
 
 // --- checking that the index permits the change ---
 
-static const struct index *find_index(struct arena *a, const struct collection *c, const struct index_change *m,
-                                      struct error *err) {
+[[nodiscard]] static const struct index *find_index(struct arena *a, const struct collection *c,
+                                                    const struct index_change *m, struct error *err) {
   const struct index *i = m->name ? collection_index(c, m->name) : collection_public_index_by_key(c, m->key);
   if (!i)
     error_set(err, ERR_IndexNotFound, "cannot find index %s for ns %s", m->name ? m->name : doc_text(a, m->key), c->ns);
@@ -105,7 +107,8 @@ static const struct index *find_index(struct arena *a, const struct collection *
 
 // Checks that the shard key permits a unique index. Shards do not compare their keys with each other, so documents with
 // equal keys must be on the same shard.
-static bool check_prepare(struct ddl *d, const struct collection *c, const struct index *i, struct error *err) {
+[[nodiscard]] static bool check_prepare(struct ddl *d, const struct collection *c, const struct index *i,
+                                        struct error *err) {
   struct shard_key key;
   struct arena *a = d->op->arena;
   if (!d->access || !d->access->filtered) return true;
@@ -122,7 +125,8 @@ static bool serves_key(const struct shard_key *key, const struct index *i) {
 }
 
 // MongoDB needs a visible index for a ranged shard key. Migrations here use a hidden index as well.
-static bool check_hiding(struct ddl *d, const struct collection *c, const struct index *i, struct error *err) {
+[[nodiscard]] static bool check_hiding(struct ddl *d, const struct collection *c, const struct index *i,
+                                       struct error *err) {
   struct shard_key key;
   if (!d->access || !d->access->filtered) return true;
   if (!shard_key_parse(d->op->arena, c->shard_key, &key, err)) return false;
@@ -138,8 +142,8 @@ static bool is_hashed(const bson_t *key) {
   return false;
 }
 
-static bool check_index(struct ddl *d, const struct collection *c, const struct index *i, const struct index_change *m,
-                        struct error *err) {
+[[nodiscard]] static bool check_index(struct ddl *d, const struct collection *c, const struct index *i,
+                                      const struct index_change *m, struct error *err) {
   if (i->id == 0 && m->hidden.given && c->traits->clustered)
     return error_set(err, 6011800, "The 'hidden' option is not supported for a clusteredIndex");
   if (i->id == 0 && m->has_expiry)
@@ -217,7 +221,7 @@ static void look_at(struct duplicates *d, struct arena *a, const struct scan_row
   if (doc && store_find_rid(d->c, a, at.file, at.rid, &other)) add_violation(d, key, other, doc);
 }
 
-static bool look_on(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool look_on(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct duplicates *d = ctx;
   struct scan_row row;
   while (!op_yield_due(op) && !d->full && (*more = scan_next(d->scan, &row, err))) look_at(d, op->arena, &row);
@@ -226,7 +230,8 @@ static bool look_on(struct operation *op, void *ctx, bool *more, struct error *e
   return !err->code && op_yield(op, err);
 }
 
-static bool find_duplicates(struct operation *op, struct collection *c, const struct index *i, struct error *err) {
+[[nodiscard]] static bool find_duplicates(struct operation *op, struct collection *c, const struct index *i,
+                                          struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct duplicates d = {.c = collection_hold(a, c), .index = i, .arena = a, .by_key = map_in_arena(a)};
   d.scan = scan_open(a, c, &(struct scan_spec){.index = i, .by_order = true, .every_key = true});
@@ -242,8 +247,8 @@ static bool find_duplicates(struct operation *op, struct collection *c, const st
 
 // Fails if an index that is to become unique has duplicates. Sets *checked to the collection's generation at the start
 // of the check, or to 0 if no check was needed.
-static bool check_duplicates(struct ddl *d, const char *ns, const struct index_change *m, uint64_t *checked,
-                             struct error *err) {
+[[nodiscard]] static bool check_duplicates(struct ddl *d, const char *ns, const struct index_change *m,
+                                           uint64_t *checked, struct error *err) {
   struct collection *c = store_collection(d->node->store, ns);
   *checked = 0;
   if (!m->unique.given || !c) return true;
@@ -344,8 +349,8 @@ static bool options_are_implied(const bson_t *options, const bson_t *other) {
 }
 
 // Sets *alters if the new options can affect a write. They cannot if they only state defaults or have another order.
-static bool add_options(struct ddl *d, struct write *w, const struct collection *c, const bson_t *command, bool *alters,
-                        struct error *err) {
+[[nodiscard]] static bool add_options(struct ddl *d, struct write *w, const struct collection *c, const bson_t *command,
+                                      bool *alters, struct error *err) {
   const bson_t *id_index = c->indexes[0]->spec;
   const bson_t *options = validation_options(d->op->arena, c->options, command, true);
   options = images_options(d->op->arena, capped_options(d->op->arena, options, command), command);
@@ -358,8 +363,9 @@ static bool add_options(struct ddl *d, struct write *w, const struct collection 
   return true;
 }
 
-static bool add_index_change(struct ddl *d, struct write *w, const struct collection *c, const struct index_change *m,
-                             const bson_t *command, bson_t *reply, bool *alters, struct error *err) {
+[[nodiscard]] static bool add_index_change(struct ddl *d, struct write *w, const struct collection *c,
+                                           const struct index_change *m, const bson_t *command, bson_t *reply,
+                                           bool *alters, struct error *err) {
   const struct index *i = find_index(d->op->arena, c, m, err);
   if (!i || !check_index(d, c, i, m, err)) return false;
   const bson_t *spec = changed_spec(d->op->arena, i, m, reply);
@@ -383,7 +389,7 @@ struct coll_mod {
   bson_t *reply;
 };
 
-static bool check_capped(const struct collection *c, const bson_t *command, struct error *err) {
+[[nodiscard]] static bool check_capped(const struct collection *c, const bson_t *command, struct error *err) {
   bool sized = doc_has(command, "cappedSize");
   if ((sized || doc_has(command, "cappedMax")) && !c->traits->capped)
     return error_set(err, ERR_InvalidOptions, "Collection must be capped.");
@@ -392,7 +398,7 @@ static bool check_capped(const struct collection *c, const bson_t *command, stru
                                 (long long)size);
 }
 
-static enum ddl_effect evaluate_coll_mod(struct ddl *d, struct write *w, void *ctx, struct error *err) {
+[[nodiscard]] static enum ddl_effect evaluate_coll_mod(struct ddl *d, struct write *w, void *ctx, struct error *err) {
   struct coll_mod *m = ctx;
   const struct collection *c = store_collection(d->node->store, m->ns);
   const bson_t *done;
@@ -414,7 +420,7 @@ static enum ddl_effect evaluate_coll_mod(struct ddl *d, struct write *w, void *c
   return alters || catalog_change_conflicts(d->command) ? DDL_EXCLUSIVE : DDL_COMPATIBLE;
 }
 
-static bool change_all(struct ddl *d, struct coll_mod *m, struct error *err) {
+[[nodiscard]] static bool change_all(struct ddl *d, struct coll_mod *m, struct error *err) {
   struct write *w = write_begin(d->op, d->node->repl);
   if (!ddl_evaluate(d, w, m->ns, evaluate_coll_mod, m, err)) return false;
   if (!write_is_empty(w)) return ddl_note_done(d, w, m->reply, err) && ddl_commit(d, w, err);
@@ -423,7 +429,7 @@ static bool change_all(struct ddl *d, struct coll_mod *m, struct error *err) {
 }
 
 // Rejects the options that only views support.
-static bool refuse_others(const bson_t *body, struct error *err) {
+[[nodiscard]] static bool refuse_others(const bson_t *body, struct error *err) {
   static const struct {
     const char *option, *why;
     int32_t code;
@@ -438,7 +444,7 @@ static bool refuse_others(const bson_t *body, struct error *err) {
 
 // --- views ---
 
-static bool check_view_options(const bson_t *body, struct error *err) {
+[[nodiscard]] static bool check_view_options(const bson_t *body, struct error *err) {
   static const char *const others[] = {"index",      "validator", "validationLevel",    "validationAction",
                                        "cappedSize", "cappedMax", "expireAfterSeconds", "timeseries"};
   for (size_t i = 0; i < sizeof others / sizeof *others; i++)
@@ -456,7 +462,7 @@ static const bson_t *new_definition(struct arena *a, const bson_t *options, cons
   return out;
 }
 
-static bool change_view(struct request *r, struct ddl *d, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool change_view(struct request *r, struct ddl *d, bson_t *reply, struct error *err) {
   struct store *s = d->node->store;
   struct write *w = write_begin(d->op, d->node->repl);
   if (!check_view_options(r->body, err) || !ddl_lock(d, w, r->ns, err)) return false;

@@ -15,7 +15,7 @@
 
 static const char *const refused_options[] = {"encryptedFields", NULL};
 
-static bool check_view(const bson_t *body, struct error *err) {
+[[nodiscard]] static bool check_view(const bson_t *body, struct error *err) {
   const char *target = doc_str(body, "viewOn", NULL);
   if (!target && doc_has(body, "pipeline"))
     return error_set(err, ERR_InvalidOptions, "'pipeline' requires 'viewOn' to also be specified");

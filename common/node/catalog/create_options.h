@@ -9,6 +9,6 @@ const bson_t *create_options(struct arena *a, const bson_t *command);
 
 // Appends the collation of a command or an index specification to `to`, with all its fields. Appends nothing for the
 // simple collation. Fails like collation_of().
-bool collation_append(struct arena *a, const bson_t *holder, bson_t *to, struct error *err);
+[[nodiscard]] bool collation_append(struct arena *a, const bson_t *holder, bson_t *to, struct error *err);
 
 #endif

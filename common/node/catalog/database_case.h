@@ -8,6 +8,6 @@
 // Checks that the namespace `ns` may be created. Fails with DatabaseDifferCase (13297) if its database does not exist, but
 // another spelling exists or is being created. Databases that already exist under both names therefore stay usable. To
 // exclude concurrent creations, call it under the exclusive lock of `ns`, in the step that proposes. Does not yield.
-bool database_check_case(struct node *n, const char *ns, struct error *err);
+[[nodiscard]] bool database_check_case(struct node *n, const char *ns, struct error *err);
 
 #endif

@@ -31,7 +31,7 @@ bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *e
          expected_uuid_check_request(r, ns, err);
 }
 
-static bool check_uuid(const struct ddl *d, const char *field, const char *ns, struct error *err) {
+[[nodiscard]] static bool check_uuid(const struct ddl *d, const char *field, const char *ns, struct error *err) {
   const struct collection *c = store_collection(d->node->store, ns);
   return !d->command ||
          expected_uuid_check(d->op->arena, d->node->store, d->command, field, ns, c ? c->uuid : NULL, err);
@@ -43,11 +43,11 @@ bool ddl_may_act(struct ddl *d, struct error *err) {
          (node_still(d->node, d->access, true, err) && check_uuid(d, COLLECTION_UUID, d->access->ns, err));
 }
 
-static bool await_transactions(const struct ddl *d, const char *ns, struct error *err) {
+[[nodiscard]] static bool await_transactions(const struct ddl *d, const char *ns, struct error *err) {
   return d->is_creation || !catalog_change_conflicts(d->command) || catalog_await_transactions(d->op, d->node, ns, err);
 }
 
-static bool lock(struct ddl *d, struct write *w, const char *ns, bool exclusive, struct error *err) {
+[[nodiscard]] static bool lock(struct ddl *d, struct write *w, const char *ns, bool exclusive, struct error *err) {
   if (exclusive && !await_transactions(d, ns, err)) return false;
   write_atomic(w);
   if (d->quiet) write_of_move(w);
@@ -118,7 +118,7 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
 }
 
 // Normalises the specifications and returns them as [{id, spec}]. The ids start at 1, because the _id index has 0.
-static bool number_indexes(struct arena *a, const bson_t *specs, const bson_t **out, struct error *err) {
+[[nodiscard]] static bool number_indexes(struct arena *a, const bson_t *specs, const bson_t **out, struct error *err) {
   struct bson_array list = {.bson = arena_bson(a)};
   *out = list.bson;
   for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
@@ -139,17 +139,18 @@ struct collection *ddl_namespace(struct store *s, const char *ns) {
 }
 
 // A daemon's own step has no command. It follows the config server, which has checked the name.
-static bool check_case(const struct ddl *d, const char *ns, struct error *err) {
+[[nodiscard]] static bool check_case(const struct ddl *d, const char *ns, struct error *err) {
   return !d->command || database_check_case(d->node, ns, err);
 }
 
-static enum ddl_effect effect_of_create(struct ddl *d, struct write *w, void *ns, struct error *err) {
+[[nodiscard]] static enum ddl_effect effect_of_create(struct ddl *d, struct write *w, void *ns, struct error *err) {
   if (ddl_namespace(d->node->store, ns)) return DDL_COMPATIBLE;
   return check_case(d, ns, err) ? DDL_EXCLUSIVE : DDL_FAILS;
 }
 
 // Two clients may choose one UUID for different names, so the UUID is locked like a namespace until the change is applied.
-static bool claim_given_uuid(const struct ddl *d, struct write *w, const uint8_t uuid[16], struct error *err) {
+[[nodiscard]] static bool claim_given_uuid(const struct ddl *d, struct write *w, const uint8_t uuid[16],
+                                           struct error *err) {
   if (write_lock_namespace(w, aside_namespace(d->op->arena, "local.uuid", uuid), true) &&
       !store_collection_by_uuid(d->node->store, uuid))
     return true;
@@ -196,7 +197,8 @@ static bool collect_name(void *ctx, struct collection *c) {
 }
 
 // Drops system.views, which stands for all views of the database.
-static bool drop_views(struct ddl *d, const char *db, bool *existed, int32_t *n_indexes, struct error *err) {
+[[nodiscard]] static bool drop_views(struct ddl *d, const char *db, bool *existed, int32_t *n_indexes,
+                                     struct error *err) {
   struct store *s = d->node->store;
   struct names l = {.arena = d->op->arena, .db = db};
   store_each_collection(s, collect_name, &l);
@@ -228,7 +230,7 @@ static void add_drop(struct write *w, const struct collection *c) {
   (c->n_indexes ? change_drop : change_drop_view)(write_changes(w), c->uuid, c->ns);
 }
 
-static enum ddl_effect effect_of_drop(struct ddl *d, struct write *w, void *ns, struct error *err) {
+[[nodiscard]] static enum ddl_effect effect_of_drop(struct ddl *d, struct write *w, void *ns, struct error *err) {
   const bson_t *ignored;
   return ddl_namespace(d->node->store, ns) && !ddl_was_done(d, &ignored) ? DDL_EXCLUSIVE : DDL_COMPATIBLE;
 }
@@ -290,8 +292,9 @@ bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
   return true;
 }
 
-static bool check_rename(const struct ddl *d, const struct collection *source, const struct collection *target,
-                         const char *from, const char *to, bool drop_target, struct error *err) {
+[[nodiscard]] static bool check_rename(const struct ddl *d, const struct collection *source,
+                                       const struct collection *target, const char *from, const char *to,
+                                       bool drop_target, struct error *err) {
   if (!check_uuid(d, "dropTarget", to, err)) return false;
   if (!source) return error_set(err, ERR_NamespaceNotFound, "Source collection %s does not exist", from);
   if (target && !drop_target) return error_set(err, ERR_NamespaceExists, "target namespace %s exists", to);
@@ -303,21 +306,21 @@ static bool check_rename(const struct ddl *d, const struct collection *source, c
 
 // $out replaces a time series collection by a rename. The participant of a rename has no command, and its coordinator
 // has made the check.
-static bool may_rename(const struct ddl *d, const char *ns, struct error *err) {
+[[nodiscard]] static bool may_rename(const struct ddl *d, const char *ns, struct error *err) {
   const struct collection *c = store_collection(d->node->store, ns);
   bool for_out = !d->command || doc_has(d->command, RENAME_CONDITION) || doc_has(d->command, REPLAY_FIELD);
   if (c && c->kind == COLLECTION_TIME_SERIES && for_out) return true;
   return namespace_allows(d->node->store, ns, FEATURE_RENAME, err);
 }
 
-static bool may_replace(const struct ddl *d, const char *ns, struct error *err) {
+[[nodiscard]] static bool may_replace(const struct ddl *d, const char *ns, struct error *err) {
   return may_rename(d, ns, err) ||
          error_set(err, ERR_NamespaceExists, "The target %s is a view or a time series collection", ns);
 }
 
 // Checks a rename under the locks of both namespaces. On failure, the write is abandoned.
-static bool lock_for_rename(struct ddl *d, struct write *w, const char *from, const char *to, bool drop_target,
-                            bool exclusive, struct error *err) {
+[[nodiscard]] static bool lock_for_rename(struct ddl *d, struct write *w, const char *from, const char *to,
+                                          bool drop_target, bool exclusive, struct error *err) {
   struct store *s = d->node->store;
   write_atomic(w);
   if (d->quiet) write_of_move(w);

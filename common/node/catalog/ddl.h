@@ -41,15 +41,16 @@ struct collection_spec {
 struct collection *ddl_namespace(struct store *s, const char *ns);
 // Creates a collection. Fails with NamespaceExists (48) if the name is taken, unless that collection has the given
 // UUID.
-bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err);
+[[nodiscard]] bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err);
 // Drops a collection or view. If it does not exist or has another UUID, the call succeeds and sets *existed to false. A
 // NULL `uuid` matches any UUID.
-bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes, struct error *err);
+[[nodiscard]] bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes,
+                            struct error *err);
 // Waits for the writes and transactions that hold a lock on a collection of the database. The caller must keep new ones out.
-bool ddl_await_writers(struct ddl *d, const char *db, struct error *err);
+[[nodiscard]] bool ddl_await_writers(struct ddl *d, const char *db, struct error *err);
 // Also logs the event dropDatabase if d->ends_request is set.
-bool ddl_drop_database(struct ddl *d, const char *db, struct error *err);
-bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err);
+[[nodiscard]] bool ddl_drop_database(struct ddl *d, const char *db, struct error *err);
+[[nodiscard]] bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err);
 
 struct create_indexes_result {
   int32_t before, after;
@@ -58,36 +59,37 @@ struct create_indexes_result {
 };
 // Declares the missing indexes of the array `specs`, builds them in slices, and waits until all are ready. Fails with
 // DuplicateKey (11000) if documents violate a unique index, which is then removed again.
-bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
-                        struct error *err);
+[[nodiscard]] bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs,
+                                      struct create_indexes_result *out, struct error *err);
 // Works like ddl_create_indexes() for a statement of the transaction that owns the write `held`. A transaction can add
 // indexes only to a collection that it is creating, and only before it writes to that collection.
-bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
-                           struct create_indexes_result *out, struct error *err);
+[[nodiscard]] bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
+                                         struct create_indexes_result *out, struct error *err);
 // Drops the indexes that `which` selects: a name, a key pattern or an array of names. "*" selects all except the _id
 // index and, in a sharded collection, the index of the shard key.
-bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, int32_t *n_was, struct error *err);
+[[nodiscard]] bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, int32_t *n_was,
+                                    struct error *err);
 
 // Converts a client's index specification to the stored form {v: 2, key, name, unique, ...}. Fails with an error such
 // as CannotCreateIndex or BadValue, whose message names the unsupported part.
-bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **out, struct error *err);
+[[nodiscard]] bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **out, struct error *err);
 // Returns a copy of the specification without unknown options, for ignoreUnknownIndexOptions.
 const bson_t *index_spec_known_options(struct arena *a, const bson_t *spec);
 const char *index_name_of(struct arena *a, const bson_t *key); // "a_1_b_-1_c_hashed"
 
 // Initializes *d and performs the command's version check, whose result is held until the command ends.
-bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err);
 
 // --- helpers that ddl_indexes.c also uses ---
 // Makes the write atomic, takes the namespace's exclusive lock, and then checks ddl_may_act().
-bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err);
+[[nodiscard]] bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err);
 // Returns true if an earlier attempt of the same command has made the change, and sets *reply to that attempt's reply.
 // The caller must hold the namespace lock.
 bool ddl_was_done(struct ddl *d, const bson_t **reply);
 // Records in the change's own log entry that the command is done.
-bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct error *err);
-bool ddl_may_act(struct ddl *d, struct error *err);
-bool ddl_commit(struct ddl *d, struct write *w, struct error *err);
+[[nodiscard]] bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct error *err);
+[[nodiscard]] bool ddl_may_act(struct ddl *d, struct error *err);
+[[nodiscard]] bool ddl_commit(struct ddl *d, struct write *w, struct error *err);
 // Logs an index event for change streams. `what` is the event's operationType.
 void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
                           const bson_t *const *specs, size_t n);
@@ -98,14 +100,14 @@ struct index_build;
 struct index_build *index_build_start(struct node *n, const struct collection *c, uint32_t index_id);
 // Makes the end of the build conflict with transactions (catalog_conflicts.h).
 void index_build_set_conflicts(struct index_build *b);
-bool index_build_wait(struct operation *op, struct index_build *b, struct error *err);
+[[nodiscard]] bool index_build_wait(struct operation *op, struct index_build *b, struct error *err);
 // Waits for the builds that ddl.builds lists as {<index id>: <collection's UUID>, ...}. It also works on a later
 // primary. Fails with the error of a failed build, even if that build ended before this call.
-bool index_builds_follow(struct operation *op, struct node *n, const bson_t *builds, struct error *err);
+[[nodiscard]] bool index_builds_follow(struct operation *op, struct node *n, const bson_t *builds, struct error *err);
 // Returns true if the collection has an index that is declared but not ready yet.
 bool index_is_being_built(const struct collection *c);
 // Waits until the collection has no unfinished index or is dropped. Fails if the wait is interrupted, or if a build
 // fails with an error that the documents did not cause.
-bool index_builds_await(struct operation *op, struct node *n, const uint8_t uuid[16], struct error *err);
+[[nodiscard]] bool index_builds_await(struct operation *op, struct node *n, const uint8_t uuid[16], struct error *err);
 
 #endif

@@ -26,7 +26,7 @@
 #include "common/store/catalog/successor.h"
 
 // Begins a command that has a single change. A nested command's caller relies on that change, so it waits for it.
-static bool begin_single_change(struct ddl *d, struct request *r, const char *ns, struct error *err) {
+[[nodiscard]] static bool begin_single_change(struct ddl *d, struct request *r, const char *ns, struct error *err) {
   bool ok = ddl_begin(d, r, ns, err);
   d->ends_request = r->conn != NULL;
   return ok;
@@ -47,8 +47,8 @@ static void await_concern(struct request *r, uint64_t index, bson_t *reply) {
 // --- create ---
 
 // Creates the collection. It also succeeds if one with the same options already exists.
-static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *command, const uint8_t *uuid,
-                                bool *created, struct error *err) {
+[[nodiscard]] static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *command, const uint8_t *uuid,
+                                              bool *created, struct error *err) {
   struct arena *a = d->op->arena;
   const bson_t *options = create_options(a, command);
   struct collection_spec spec = {
@@ -87,7 +87,7 @@ bool create_run(struct request *r, bson_t *reply, struct error *err) {
 
 // Rejects the collections in which the daemons keep their own state. Without them, a shard would not know its ranges,
 // and a cluster would not know its shards.
-static bool not_the_clusters_own(const char *ns, struct error *err) {
+[[nodiscard]] static bool not_the_clusters_own(const char *ns, struct error *err) {
   static const char *const own[] = {"config.chunks",
                                     "config.collections",
                                     "config.databases",
@@ -114,7 +114,7 @@ static bool not_the_clusters_own(const char *ns, struct error *err) {
 
 // Clients cannot write to system collections, but they can drop system.views and the ones that do not exist.
 // The temporary collection of a resharding is rejected by its name, because it can appear while the drop waits.
-static bool begin_drop(struct ddl *d, struct request *r, struct error *err) {
+[[nodiscard]] static bool begin_drop(struct ddl *d, struct request *r, struct error *err) {
   static const char buckets[] = "system.buckets.";
   struct node *n = request_node(r);
   bool has_buckets = !strncmp(r->coll, buckets, strlen(buckets)) &&
@@ -169,7 +169,8 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
 
 // A collection's files do not depend on its name, so a rename between databases is one log entry like any other rename.
 // The internal databases are the exception, because their collections share a file.
-static bool check_rename_databases(struct request *r, const char *from, const char *to, struct error *err) {
+[[nodiscard]] static bool check_rename_databases(struct request *r, const char *from, const char *to,
+                                                 struct error *err) {
   struct arena *a = r->op->arena;
   const char *source = namespace_database(a, from), *target = namespace_database(a, to);
   uint8_t uuid[16];
@@ -210,7 +211,7 @@ static bool asks_for_clustered(const bson_t *body) {
   return false;
 }
 
-static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, struct error *err) {
+[[nodiscard]] static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, struct error *err) {
   struct node *n = request_node(r);
   *created = false;
   if (!namespace_allows(n->store, r->ns, FEATURE_INDEXES, err)) return false;
@@ -230,7 +231,7 @@ static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, 
   return true;
 }
 
-static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, struct error *err) {
   const bson_t *specs;
   struct ddl d;
   bool created;

@@ -20,7 +20,7 @@ typedef enum ddl_effect ddl_evaluation(struct ddl *d, struct write *w, void *ctx
 // caller must commit or abandon it without yielding first. On failure, `w` is abandoned. May yield.
 //
 // A daemon's own steps, which have no d->command, always take the exclusive lock. They rely on it to wait for earlier writes.
-bool ddl_evaluate(struct ddl *d, struct write *w, const char *ns, ddl_evaluation *evaluate, void *ctx,
-                  struct error *err);
+[[nodiscard]] bool ddl_evaluate(struct ddl *d, struct write *w, const char *ns, ddl_evaluation *evaluate, void *ctx,
+                                struct error *err);
 
 #endif

@@ -41,6 +41,6 @@ void ddl_fence_begin(struct node *n, const char *sender, struct fenced_request *
 void ddl_fence_end(struct node *n, const struct fenced_request *request);
 
 // Fails with Interrupted if an internal command is late, and with BadValue if its stamp is malformed.
-bool ddl_fence_admit(const struct request *r, struct error *err);
+[[nodiscard]] bool ddl_fence_admit(const struct request *r, struct error *err);
 
 #endif

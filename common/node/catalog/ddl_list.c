@@ -104,7 +104,7 @@ static void list_virtual(void *ctx, const bson_t *doc) {
 
 // Applies the filter to the listed collections. Matching may yield, so it cannot be done while the catalog is
 // traversed.
-static bool filter_listed(struct collections *l, struct error *err) {
+[[nodiscard]] static bool filter_listed(struct collections *l, struct error *err) {
   const bson_t *all = l->docs;
   l->docs = arena_bson(l->r->op->arena);
   l->n = 0;

@@ -24,7 +24,7 @@ bool done_key(const bson_t *body, uint8_t key[16]); // Reads the clientOperation
 bool done_before(struct node *n, struct arena *a, const bson_t *body, bson_t *reply);
 // Adds the command's record to the write, and removes expired records. `reply` excludes the `ok` field, and it may be
 // NULL if there are no other fields.
-bool done_add(struct node *n, struct arena *a, struct write *w, const uint8_t key[16], const bson_t *reply,
-              struct error *err);
+[[nodiscard]] bool done_add(struct node *n, struct arena *a, struct write *w, const uint8_t key[16],
+                            const bson_t *reply, struct error *err);
 
 #endif

@@ -8,9 +8,9 @@
 
 // Fails with CollectionUUIDMismatch if the command's `field` holds a UUID other than `actual`. `actual` is NULL if `ns`
 // is a view or does not exist. The error's extra fields are allocated from `a`.
-bool expected_uuid_check(struct arena *a, struct store *s, const bson_t *command, const char *field, const char *ns,
-                         const uint8_t *actual, struct error *err);
+[[nodiscard]] bool expected_uuid_check(struct arena *a, struct store *s, const bson_t *command, const char *field,
+                                       const char *ns, const uint8_t *actual, struct error *err);
 // Checks the request's collectionUUID against the collection that the request sees in `ns`.
-bool expected_uuid_check_request(const struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool expected_uuid_check_request(const struct request *r, const char *ns, struct error *err);
 
 #endif

@@ -8,8 +8,8 @@
 
 static const char option[] = "changeStreamPreAndPostImages";
 
-static bool wrong_type(const char *command, const char *field, const bson_iter_t *it, const char *expected,
-                       struct error *err) {
+[[nodiscard]] static bool wrong_type(const char *command, const char *field, const bson_iter_t *it,
+                                     const char *expected, struct error *err) {
   return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s%s' is the wrong type '%s', expected type '%s'", command,
                    option, field, type_name(bson_iter_type(it)), expected);
 }

@@ -6,7 +6,7 @@
 #include "common/base/error.h"
 
 // Checks that the option of a create or collMod command has the form {enabled: <bool>}.
-bool images_check(const char *command, const bson_t *body, struct error *err);
+[[nodiscard]] bool images_check(const char *command, const bson_t *body, struct error *err);
 // Returns the collection's options with the command's setting applied. A disabled option is omitted.
 const bson_t *images_options(struct arena *a, const bson_t *options, const bson_t *body);
 

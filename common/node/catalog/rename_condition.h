@@ -12,10 +12,10 @@
 #define RENAME_CONDITION "$_condition"
 
 // Checks the source's UUID and that the target `to` is not sharded.
-bool rename_condition_check_names(const bson_t *condition, const uint8_t source[16], const char *to,
-                                  bool target_sharded, struct error *err);
+[[nodiscard]] bool rename_condition_check_names(const bson_t *condition, const uint8_t source[16], const char *to,
+                                                bool target_sharded, struct error *err);
 // Checks the options and indexes on the shard that stores the target. `target` is NULL if it does not exist.
-bool rename_condition_check_target(const bson_t *condition, const char *to, const struct collection *target,
-                                   struct error *err);
+[[nodiscard]] bool rename_condition_check_target(const bson_t *condition, const char *to,
+                                                 const struct collection *target, struct error *err);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "common/bson/doc.h"
 
-static bool check_settings(const bson_iter_t *engine, struct error *err) {
+[[nodiscard]] static bool check_settings(const bson_iter_t *engine, struct error *err) {
   for (bson_iter_t it = iter_children(engine); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "configString") != 0)
       return error_set(err, ERR_InvalidOptions, "'%s' is not a supported option.", bson_iter_key(&it));

@@ -25,12 +25,13 @@ int32_t collection_public_indexes(const struct collection *c);
 int64_t index_expiry_seconds(const struct collection *c, const struct index *i);
 
 // Validates a create command that has the option `timeseries`, and sets *options to the collection's options.
-bool time_series_create_options(struct arena *a, const bson_t *command, const bson_t **options, struct error *err);
+[[nodiscard]] bool time_series_create_options(struct arena *a, const bson_t *command, const bson_t **options,
+                                              struct error *err);
 // Returns the array of index specifications with which a collection is created, or NULL for other kinds of collection.
 const bson_t *time_series_first_indexes(struct arena *a, const bson_t *options);
 // Returns the options of a time series collection with another expireAfterSeconds. A negative value removes it.
 const bson_t *time_series_with_expiry(struct arena *a, const bson_t *options, int32_t seconds);
 // Rejects the options of a collMod command that do not apply to the kind of `c`.
-bool time_series_check_coll_mod(const struct collection *c, const bson_t *command, struct error *err);
+[[nodiscard]] bool time_series_check_coll_mod(const struct collection *c, const bson_t *command, struct error *err);
 
 #endif

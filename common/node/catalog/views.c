@@ -42,8 +42,8 @@ static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *
 }
 
 // Resolves a view to its collection, pipeline and collation. Fails with ViewDepthLimitExceeded.
-static bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out,
-                         struct error *err) {
+[[nodiscard]] static bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out,
+                                       struct error *err) {
   const struct collection *v = store_view(s, ns);
   bson_t collation;
   *out = (struct resolved_view){.ns = arena_strdup(a, ns), .pipeline = arena_bson(a)};
@@ -163,8 +163,8 @@ static bool visit(const struct graph *g, const char *ns, int depth) {
          visit_stages(g, db, pipeline_of(g->arena, options), depth);
 }
 
-static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages, const struct collation *c,
-                           struct error *err) {
+[[nodiscard]] static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages,
+                                         const struct collation *c, struct error *err) {
   bson_value_t argument;
   bson_t *let = arena_bson(a); // placeholders, because each read of the view supplies its own values
   BCON_APPEND(let, "USER_ROLES", "[", "]", "CLUSTER_TIME", BCON_TIMESTAMP(0, 0));

@@ -73,7 +73,8 @@ static const bson_t *startup_document(const struct node *n, struct arena *a) {
 
 // --- this member's own documents ---
 
-static bool sort_documents(struct arena *a, const struct query *q, const bson_t **docs, size_t n, struct error *err) {
+[[nodiscard]] static bool sort_documents(struct arena *a, const struct query *q, const bson_t **docs, size_t n,
+                                         struct error *err) {
   struct sorter *s = sorter_new(a, q->sort, 0);
   for (size_t i = 0; i < n; i++) {
     if (!sorter_add(s, docs[i], err)) return false;
@@ -91,7 +92,7 @@ static void turn_around(const bson_t **docs, size_t n) {
   }
 }
 
-static bool open_own(struct virtual_scan *v, struct arena *a, const char *ns, struct error *err) {
+[[nodiscard]] static bool open_own(struct virtual_scan *v, struct arena *a, const char *ns, struct error *err) {
   v->n = own_documents_list(v->node, a, ns, &v->docs);
   v->next = 1; // makes next..last empty, so that no log entry is read
   if (v->query->natural < 0) turn_around(v->docs, v->n);
@@ -125,7 +126,7 @@ static uint64_t earliest_time(const bson_t *filter) {
   return 0;
 }
 
-static bool open_log(struct virtual_scan *v, struct arena *a, struct error *err) {
+[[nodiscard]] static bool open_log(struct virtual_scan *v, struct arena *a, struct error *err) {
   const struct query *q = v->query;
   if (q->hint_name || q->hint_key)
     return error_set(err, ERR_BadValue, "hint provided does not correspond to an existing index");
@@ -195,14 +196,14 @@ static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *en
   return index < f->until && (v->backward || (v->n < MOST_ENTRIES && v->bytes < MOST_BYTES));
 }
 
-static bool read_forward(struct operation *op, struct virtual_scan *v, struct error *err) {
+[[nodiscard]] static bool read_forward(struct operation *op, struct virtual_scan *v, struct error *err) {
   struct filling f = {.v = v, .until = v->last};
   if (!repl_read_log(op, v->node->repl, v->next, take_entry, &f, err)) return false;
   if (!v->n) v->next = v->last + 1; // the remaining entries produce no documents
   return true;
 }
 
-static bool read_backward(struct operation *op, struct virtual_scan *v, struct error *err) {
+[[nodiscard]] static bool read_backward(struct operation *op, struct virtual_scan *v, struct error *err) {
   uint64_t left = v->last - v->next + 1;
   struct filling f = {.v = v, .until = v->last};
   uint64_t from = v->last - (left < v->width ? left : v->width) + 1;
@@ -213,7 +214,7 @@ static bool read_backward(struct operation *op, struct virtual_scan *v, struct e
   return true;
 }
 
-static bool fill(struct operation *op, struct virtual_scan *v, struct error *err) {
+[[nodiscard]] static bool fill(struct operation *op, struct virtual_scan *v, struct error *err) {
   uint64_t first, last;
   v->n = v->at = v->bytes = v->capacity = 0;
   if (v->profile) {
@@ -238,7 +239,8 @@ static bool fill(struct operation *op, struct virtual_scan *v, struct error *err
   return true;
 }
 
-static bool next_matching(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_matching(struct operation *op, struct virtual_scan *v, const bson_t **doc,
+                                        struct error *err) {
   uint64_t first;
   if (v->tails) repl_log_bounds(v->node->repl, &first, &v->last);
   v->done = v->done && !v->tails;

@@ -18,13 +18,13 @@ bool virtual_is(const char *ns);
 // Returns true if the collection holds this member's own documents (crud/local_database.h).
 bool virtual_is_own(const struct node *n, const char *ns);
 // Opens a scan that lives in `a`. The query must live at least as long.
-struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *ns, const struct query *q,
-                                  struct error *err);
+[[nodiscard]] struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *ns, const struct query *q,
+                                                struct error *err);
 // Makes the scan tailable: after it has reached the end, the next call continues with the entries that have been
 // applied since. Fails if the query has a sort.
-bool virtual_tail(struct virtual_scan *v, struct error *err);
+[[nodiscard]] bool virtual_tail(struct virtual_scan *v, struct error *err);
 // Sets *doc to the next matching document, which is valid until the next call, or to NULL at the end.
-bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err);
+[[nodiscard]] bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err);
 bool virtual_at_end(const struct virtual_scan *v);
 
 // Covers the collections of both virtual_is() and virtual_is_own(). None of them has indexes.

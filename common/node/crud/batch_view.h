@@ -57,6 +57,6 @@ void batch_view_detach(struct batch *b, bool lost_overlay);
 // Returns true if the statement can be evaluated again at once, on a view with the changes of the earlier statements.
 bool batch_view_build_own(struct batch *b);
 // Waits for the proposals up to `unawaited_ts`. May yield.
-bool batch_view_await(struct batch *b, struct error *err);
+[[nodiscard]] bool batch_view_await(struct batch *b, struct error *err);
 
 #endif

@@ -109,15 +109,16 @@ static bool find_oldest(struct batch *b, struct collection *c, int64_t after, st
   return doc != NULL;
 }
 
-static enum step lock_eviction(struct batch *b, struct collection *c, const struct eviction *e, struct error *err) {
+[[nodiscard]] static enum step lock_eviction(struct batch *b, struct collection *c, const struct eviction *e,
+                                             struct error *err) {
   enum step step = batch_lock_document(b, c, e->place.rid, err);
   if (step == STEP_DONE) step = unique_check(b, c, e->doc, NULL, e->place.rid, err);
   return step == STEP_DONE && !lock_id(b, c, e->doc) ? STEP_WAIT : step;
 }
 
 // Lists and locks the evictions that will share the entry of `doc`, and subtracts them from *rest.
-static enum step choose_evictions(struct batch *b, struct collection *c, struct capped_limits most, const bson_t *doc,
-                                  struct contents *rest, struct error *err) {
+[[nodiscard]] static enum step choose_evictions(struct batch *b, struct collection *c, struct capped_limits most,
+                                                const bson_t *doc, struct contents *rest, struct error *err) {
   struct capped_room *room = b->capped;
   int64_t least_bytes = rest->bytes - BSON_MAX((int64_t)doc->len, ENTRY_BYTES);
   while (rest->count && (rest->count >= most.documents || rest->bytes + doc->len > most.bytes)) {
@@ -173,7 +174,7 @@ void capped_evict(struct batch *b, struct change_list *l, const struct collectio
 
 // --- convertToCapped ---
 
-static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *err) {
+[[nodiscard]] static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *err) {
   struct write *w = write_begin(d->op, d->node->repl);
   if (!ddl_lock(d, w, ns, err)) return false;
   const struct collection *c = store_collection(d->node->store, ns);

@@ -19,16 +19,16 @@ bool capped_limits(const struct collection *c, struct capped_limits *out);
 // An insert calls these two functions in one step. They do nothing if the collection is not capped, and they do not yield.
 // capped_prepare() chooses and locks the documents that `doc` evicts, and changes nothing. Call it after all other checks.
 // If it returns STEP_DONE, add the document to `l`, and then call capped_evict().
-enum step capped_prepare(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
+[[nodiscard]] enum step capped_prepare(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
 void capped_evict(struct batch *b, struct change_list *l, const struct collection *c);
 
 // capped_check() validates the options {capped, size, max} of a create command, and fails with InvalidOptions or
 // BadValue. capped_append() appends them in the catalog's form.
-bool capped_check(const bson_t *command, struct error *err);
+[[nodiscard]] bool capped_check(const bson_t *command, struct error *err);
 void capped_append(const bson_t *command, bson_t *options);
 // Returns the collection's options with collMod's cappedSize and cappedMax applied, if the command has them.
 const bson_t *capped_options(struct arena *a, const bson_t *options, const bson_t *command);
 
-bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err);
 
 #endif

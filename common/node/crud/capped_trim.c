@@ -35,7 +35,7 @@ struct trim {
 
 // Checks the placement that the shard knows now, as a request without a router does. A member outside a cluster rejects
 // versions.
-static bool enter(struct ddl *d, const char *ns, struct error *err) {
+[[nodiscard]] static bool enter(struct ddl *d, const char *ns, struct error *err) {
   struct arena *a = d->op->arena;
   bson_t *body = arena_bson(a);
   struct request r = {.op = d->op, .daemon = d->node, .body = body, .db = namespace_database(a, ns), .ns = ns};
@@ -79,7 +79,7 @@ static bool is_due(const struct trim *t, const struct ddl *d) {
          (!x->owner_map || chunk_map_shard_count(x->owner_map, x->shard));
 }
 
-static bool delete_slice(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool delete_slice(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct trim *t = ctx;
   struct ddl d = {.op = op, .node = t->node};
   struct collection *c = store_collection_by_uuid(t->node->store, t->uuid);

@@ -13,7 +13,8 @@
 #include "common/node/plans/reading.h"
 
 // Parses a count command. A negative limit is replaced by its absolute value.
-static bool parse_count(struct operation *op, struct arena *a, const bson_t *body, struct query *q, struct error *err) {
+[[nodiscard]] static bool parse_count(struct operation *op, struct arena *a, const bson_t *body, struct query *q,
+                                      struct error *err) {
   bson_t *plain = arena_bson(a);
   for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);) {
     if (!strcmp(bson_iter_key(&it), "limit") && iter_is_number(&it) && iter_i64(&it) < 0) {

@@ -37,7 +37,7 @@ static bool ends_command(const struct request *r, const struct error *err) {
          err->code == ERR_MaxTimeMSExpired || err->code == ERR_TransactionTooOld;
 }
 
-static bool run_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool run_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   static bool (*const run[])(struct request *, bson_t *, struct error *) = {
       [WRITE_INSERT] = insert_run, [WRITE_UPDATE] = update_run, [WRITE_DELETE] = delete_run};
   struct progress *p = ctx;

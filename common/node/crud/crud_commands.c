@@ -8,35 +8,35 @@
 #include "common/node/sessions/cursors.h"
 #include "common/service/requests/bulk_write.h"
 
-static bool find_through_views(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool find_through_views(struct request *r, bson_t *reply, struct error *err) {
   return views_run(r, reply, err, find_run);
 }
 
-static bool count_through_views(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool count_through_views(struct request *r, bson_t *reply, struct error *err) {
   return views_run(r, reply, err, count_run);
 }
 
-static bool distinct_through_views(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool distinct_through_views(struct request *r, bson_t *reply, struct error *err) {
   return views_run(r, reply, err, distinct_run);
 }
 
 // {aggregate, explain: true} is the older form of the explain command.
-static bool explain_by_flag(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool explain_by_flag(struct request *r, bson_t *reply, struct error *err) {
   return explain_command(r, r->body, "queryPlanner", reply, err);
 }
 
-static bool aggregate_through_views(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool aggregate_through_views(struct request *r, bson_t *reply, struct error *err) {
   return views_run(r, reply, err, doc_bool(r->body, "explain", false) ? explain_by_flag : aggregate_run);
 }
 
-static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
   bson_t explained;
   if (doc_doc(r->body, "explain", &explained) && !strcmp(doc_first_key(&explained), "bulkWrite"))
     return bulk_explain(r, &explained, explain_run, reply, err);
   return map_reduce_explained(request_node(r)->dispatcher, r, err) && views_run(r, reply, err, explain_run);
 }
 
-static bool map_reduce(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool map_reduce(struct request *r, bson_t *reply, struct error *err) {
   return map_reduce_run(request_node(r)->dispatcher, r, reply, err);
 }
 

@@ -46,7 +46,8 @@ enum step delete_document(struct batch *b, void *statement, struct collection *c
 }
 
 // MongoDB cannot evaluate $where on the buckets of a time series.
-static bool check_series_filter(struct batch *b, const struct collection *c, const struct query *q, struct error *err) {
+[[nodiscard]] static bool check_series_filter(struct batch *b, const struct collection *c, const struct query *q,
+                                              struct error *err) {
   return c->kind != COLLECTION_TIME_SERIES || !match_runs_scripts(q->match) ||
          match_parse_without_where(b->plans, q->filter, &q->options, err);
 }
@@ -69,8 +70,8 @@ enum step delete_evaluate(struct batch *b, void *statement, struct error *err) {
   return step == STEP_DONE && found ? delete_document(b, s, c, &row, err) : step;
 }
 
-static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec, int32_t *n,
-                                  struct error *err) {
+[[nodiscard]] static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec, int32_t *n,
+                                                struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct delete_statement s;
   // Parsing a large statement may yield, so the batch must propose its changes first.
@@ -92,7 +93,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
   return outcome;
 }
 
-static bool delete_all(struct batch *b, struct documents *specs, int32_t *n, struct error *err) {
+[[nodiscard]] static bool delete_all(struct batch *b, struct documents *specs, int32_t *n, struct error *err) {
   bson_t spec;
   for (size_t i = 0; documents_next(specs, &spec); i++) {
     enum outcome outcome = run_statement(b, i, specs->count, &spec, n, err);

@@ -79,7 +79,8 @@ static void read_flags(const bson_t *command, struct find *f) {
   f->record_id = value_truthy(&given[RECORD_ID]) && !f->return_key;
 }
 
-static bool check_options(const bson_t *command, const char *ns, const struct find *f, struct error *err) {
+[[nodiscard]] static bool check_options(const bson_t *command, const char *ns, const struct find *f,
+                                        struct error *err) {
   if (!f->tailable && f->awaits)
     return error_set(err, ERR_FailedToParse, "Cannot set 'awaitData' without also setting 'tailable'");
   bson_t sort;
@@ -113,7 +114,7 @@ static const bson_t *take_sort_keys(struct arena *a, const bson_t *spec, const c
   return rest;
 }
 
-static bool check_sort_keys(const struct find *f, struct error *err) {
+[[nodiscard]] static bool check_sort_keys(const struct find *f, struct error *err) {
   for (const char **name = f->sort_key_fields; name && *name; name++) {
     // A router asks for the distance, by which it merges.
     if (match_near(f->reading.query.match) && !strcmp(*name, "$sortKey")) continue;
@@ -128,8 +129,8 @@ static bool check_sort_keys(const struct find *f, struct error *err) {
   return true;
 }
 
-static bool parse_projection(struct operation *op, struct arena *a, const bson_t *command, struct find *f,
-                             struct error *err) {
+[[nodiscard]] static bool parse_projection(struct operation *op, struct arena *a, const bson_t *command, struct find *f,
+                                           struct error *err) {
   const struct query *q = &f->reading.query;
   const bson_t *spec;
   if (!optional_doc(a, command, "projection", false, &spec, err)) return false;
@@ -159,7 +160,7 @@ static bool follow_order(struct find *f, const char *ns) {
 }
 
 // Makes the cursor tailable. As in MongoDB, the cursor is closed at once if the collection is empty.
-static bool open_tail(struct find *f, struct error *err) {
+[[nodiscard]] static bool open_tail(struct find *f, struct error *err) {
   const struct collection *c = f->reading.collection;
   struct collection_stats stats = {0};
   if (f->reading.virtual) return virtual_tail(f->reading.virtual, err);
@@ -219,8 +220,8 @@ static void find_save(void *ctx) {
 
 // Applies the projection. An expression may yield, so it gets a copy of the document, because the original may belong
 // to an active scan.
-static bool project(struct operation *op, struct find *f, const bson_t **original, const bson_t **doc,
-                    struct error *err) {
+[[nodiscard]] static bool project(struct operation *op, struct find *f, const bson_t **original, const bson_t **doc,
+                                  struct error *err) {
   const struct query *q = &f->reading.query;
   struct budget *b = q->options.budget;
   bson_t *out = arena_bson(f->scratch);
@@ -235,7 +236,7 @@ static bool project(struct operation *op, struct find *f, const bson_t **origina
   return ok;
 }
 
-static bool shape(struct operation *op, struct find *f, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool shape(struct operation *op, struct find *f, const bson_t **doc, struct error *err) {
   if (!f->projection && !f->sort_key_fields && !f->return_key) return true;
   arena_reset(f->scratch);
   const bson_t *original = *doc;

@@ -25,8 +25,8 @@ struct insert_statement {
   bool arrives;             // the document comes from another shard, because its shard key was updated
 };
 
-static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
-                          struct error *err) {
+[[nodiscard]] static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
+                                        struct error *err) {
   enum { COPIES = 2 }; // the document is copied once for the _id, and once for the timestamps or the meta field
   struct insert_statement *s = statement;
   if (!memory_admits(s->doc->len, COPIES, err)) return false;
@@ -40,7 +40,7 @@ static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *b
   return ((const struct insert_statement *)statement)->answer;
 }
 
-static enum step evaluate_insert(struct batch *b, void *statement, struct error *err) {
+[[nodiscard]] static enum step evaluate_insert(struct batch *b, void *statement, struct error *err) {
   struct insert_statement *s = statement;
   struct collection *c;
   struct preparation p;
@@ -58,7 +58,8 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
 }
 
-static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct insert_statement *s, struct error *err) {
+[[nodiscard]] static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct insert_statement *s,
+                                             struct error *err) {
   const bson_t *answer;
   if (i % OPLOG_INSERT_BATCH == 0) { // MongoDB begins an oplog entry here.
     write_end_batch(b->w);
@@ -74,7 +75,7 @@ static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct i
 }
 
 // Inserts the documents, which come from an array in the body or from a document sequence.
-static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, struct error *err) {
+[[nodiscard]] static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, struct error *err) {
   bson_t *answer = arena_bson(b->op->arena), doc, recorded;
   bool arrives = b->transaction && b->r->has_shard_version && doc_doc(b->r->body, "recordedAs", &recorded);
   if (arrives) moved_documents_note(b->r->transaction, b->ns);

@@ -30,8 +30,8 @@ static void add_answer(struct update_totals *t, size_t i, const bson_t *answer) 
 }
 
 // Each statement has its own arena, which is freed when it ends, because a batch may have 100,000 statements.
-static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec, struct update_totals *t,
-                                  struct error *err) {
+[[nodiscard]] static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec,
+                                                struct update_totals *t, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct update_statement s;
   // Parsing a large statement may yield, so the batch must propose its changes first.
@@ -58,7 +58,8 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
   return outcome;
 }
 
-static bool update_all(struct batch *b, struct documents *specs, struct update_totals *t, struct error *err) {
+[[nodiscard]] static bool update_all(struct batch *b, struct documents *specs, struct update_totals *t,
+                                     struct error *err) {
   bson_t spec;
   for (size_t i = 0; documents_next(specs, &spec); i++) {
     enum outcome outcome = run_statement(b, i, specs->count, &spec, t, err);

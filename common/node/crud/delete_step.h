@@ -18,10 +18,10 @@ struct delete_statement {
   const bson_t *before;
 };
 
-bool delete_statement_parse(struct request *r, struct arena *a, const bson_t *spec, struct delete_statement *s,
-                            struct error *err);
-enum step delete_document(struct batch *b, void *statement, struct collection *c, const struct exec_row *row,
-                          struct error *err);
-enum step delete_evaluate(struct batch *b, void *statement, struct error *err); // a batch_evaluate()
+[[nodiscard]] bool delete_statement_parse(struct request *r, struct arena *a, const bson_t *spec,
+                                          struct delete_statement *s, struct error *err);
+[[nodiscard]] enum step delete_document(struct batch *b, void *statement, struct collection *c,
+                                        const struct exec_row *row, struct error *err);
+[[nodiscard]] enum step delete_evaluate(struct batch *b, void *statement, struct error *err); // a batch_evaluate()
 
 #endif

@@ -18,7 +18,7 @@ static bool is_container(const bson_iter_t *it) {
 }
 
 // Checks that no field within an _id begins with '$', except for the fields of a DBRef.
-static bool names_can_be_id(const bson_iter_t *id, struct error *err) {
+[[nodiscard]] static bool names_can_be_id(const bson_iter_t *id, struct error *err) {
   bson_iter_t it;
   if (!is_container(id) || !bson_iter_recurse(id, &it)) return true;
   while (bson_iter_next(&it)) {
@@ -33,7 +33,7 @@ static bool names_can_be_id(const bson_iter_t *id, struct error *err) {
   return true;
 }
 
-static bool id_can_be(const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool id_can_be(const bson_iter_t *it, struct error *err) {
   switch (bson_iter_type(it)) {
   case BSON_TYPE_ARRAY:
   case BSON_TYPE_REGEX:
@@ -65,7 +65,7 @@ const bson_t *document_with_times(struct request *r, struct arena *a, const bson
 }
 
 // Finds the _id and checks its value. id->at stays 0 if the document has none.
-static bool inspect(const bson_t *doc, bool allows_array, struct elements *id, struct error *err) {
+[[nodiscard]] static bool inspect(const bson_t *doc, bool allows_array, struct elements *id, struct error *err) {
   bson_iter_t it;
   for (struct elements e = elements_of(doc); elements_next(&e);) {
     const char *name = elements_name(&e);
@@ -85,8 +85,8 @@ static const bson_t *move_to_front(struct arena *a, const struct elements *e) {
   return arena_bson_view(a, moved, e->end + 1);
 }
 
-static bool with_id_first(struct arena *a, const bson_t *doc, bool allows_array, const bson_t **out,
-                          struct error *err) {
+[[nodiscard]] static bool with_id_first(struct arena *a, const bson_t *doc, bool allows_array, const bson_t **out,
+                                        struct error *err) {
   struct elements id = {0};
   if (!inspect(doc, allows_array, &id, err)) return false;
   if (doc->len > DOC_MAX_BYTES) {

@@ -25,7 +25,7 @@ static void read_shape(const bson_t *body, struct modify *m) {
   m->upsert = doc_bool(body, "upsert", false);
 }
 
-static bool parse_modify(struct request *r, struct modify *m, struct error *err) {
+[[nodiscard]] static bool parse_modify(struct request *r, struct modify *m, struct error *err) {
   struct arena *a = r->op->arena;
   const bson_t *body = query_inherit(a, r, r->ns, r->body), *fields;
   struct query *q = &m->update.query;
@@ -52,8 +52,8 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
 
 // Builds {lastErrorObject, value}, which is both the reply and the record for retries. If the projection fails, `out`
 // lacks the field `value`.
-static bool make_answer(const struct modify *m, struct arena *a, const bson_t *before, const bson_t *after,
-                        bool inserted, bson_t *out, struct error *err) {
+[[nodiscard]] static bool make_answer(const struct modify *m, struct arena *a, const bson_t *before,
+                                      const bson_t *after, bool inserted, bson_t *out, struct error *err) {
   bool any = before || inserted;
   bson_t *last = DOC_BEGIN(out, "lastErrorObject");
   BSON_APPEND_INT32(last, "n", any ? 1 : 0);
@@ -93,7 +93,7 @@ static const bson_t *record_delete(struct arena *a, void *ctx, const bson_t *bef
   return record_update(a, ctx, before, NULL, false);
 }
 
-static bool run_modify(struct batch *b, struct modify *m, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_modify(struct batch *b, struct modify *m, bson_t *reply, struct error *err) {
   m->update.answer = record_update;
   m->delete.answer = record_delete;
   m->update.answer_ctx = m->delete.answer_ctx = m;
@@ -119,7 +119,7 @@ static bool run_modify(struct batch *b, struct modify *m, bson_t *reply, struct 
                    : make_answer(m, b->op->arena, u->before, u->after, u->upserted, reply, err);
 }
 
-static bool check_time_series(const struct batch *b, struct error *err) {
+[[nodiscard]] static bool check_time_series(const struct batch *b, struct error *err) {
   const struct collection *c = store_collection(b->n->store, b->ns);
   return !c || c->kind != COLLECTION_TIME_SERIES || time_series_check_find_and_modify(b->r->body, b->retryable, err);
 }

@@ -37,7 +37,7 @@ bool document_is_valid(struct batch *b, const struct preparation *p, struct erro
 
 // Locks and checks the document's unique keys. If an orphan has the same _id, it deletes the orphan, because an orphan
 // must not prevent the reuse of its _id.
-static enum step claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static enum step claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
   bool removed;
   enum step step = unique_check(b, c, NULL, doc, 0, err);
   if (step != STEP_FAILED || err->code != ERR_DuplicateKey) return step;

@@ -188,7 +188,7 @@ static void save_file(void *arg) {
 }
 
 // invariant: when a write is acknowledged, the file contains it and all earlier writes.
-static bool save(struct operation *op, struct own_documents *d, struct error *err) {
+[[nodiscard]] static bool save(struct operation *op, struct own_documents *d, struct error *err) {
   struct saving s = {.path = d->path};
   if (!mutex_lock(op, &d->saving, err)) return false;
   for (size_t i = 0; i < d->n; i++) {
@@ -216,12 +216,12 @@ struct result {
   int32_t n, modified;
 };
 
-static bool check_room(const struct own_documents *d, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool check_room(const struct own_documents *d, const bson_t *doc, struct error *err) {
   return d->bytes + doc->len <= MOST_BYTES ||
          error_set(err, ERR_ExceededMemoryLimit, "the database local holds %d MiB at most", MOST_BYTES >> 20);
 }
 
-static bool insert_one(struct result *x, const bson_t *given, bson_value_t *id, struct error *err) {
+[[nodiscard]] static bool insert_one(struct result *x, const bson_t *given, bson_value_t *id, struct error *err) {
   const bson_t *doc;
   if (!document_for_insert(x->arena, document_with_times(x->r, x->arena, given), &doc, err) ||
       !check_room(x->documents, doc, err))
@@ -237,14 +237,14 @@ static bool insert_one(struct result *x, const bson_t *given, bson_value_t *id, 
   return true;
 }
 
-static bool insert_statement(struct result *x, uint32_t i, const bson_t *given, struct error *err) {
+[[nodiscard]] static bool insert_statement(struct result *x, uint32_t i, const bson_t *given, struct error *err) {
   bson_value_t id;
   if (!insert_one(x, given, &id, err)) return false;
   x->n++;
   return true;
 }
 
-static bool upsert(struct result *x, uint32_t i, const struct update_statement *s, struct error *err) {
+[[nodiscard]] static bool upsert(struct result *x, uint32_t i, const struct update_statement *s, struct error *err) {
   const bson_t *doc;
   bson_value_t id;
   if (!update_upsert_document(s->update, x->arena, s->query.match, s->now_ms, &doc, err) ||
@@ -258,7 +258,7 @@ static bool upsert(struct result *x, uint32_t i, const struct update_statement *
   return true;
 }
 
-static bool update_statement(struct result *x, uint32_t i, const bson_t *spec, struct error *err) {
+[[nodiscard]] static bool update_statement(struct result *x, uint32_t i, const bson_t *spec, struct error *err) {
   struct update_statement s;
   struct own_documents *d = x->documents;
   if (!update_statement_parse(x->r, x->arena, spec, &s, err)) return false;
@@ -282,7 +282,7 @@ static bool update_statement(struct result *x, uint32_t i, const bson_t *spec, s
   return match_ok(s.query.match, err) && (found || !s.upsert || upsert(x, i, &s, err));
 }
 
-static bool delete_statement(struct result *x, uint32_t i, const bson_t *spec, struct error *err) {
+[[nodiscard]] static bool delete_statement(struct result *x, uint32_t i, const bson_t *spec, struct error *err) {
   struct delete_statement s;
   if (!delete_statement_parse(x->r, x->arena, spec, &s, err)) return false;
   work_yields(x->r->op, s.query.options.budget, NULL, NULL);
@@ -296,9 +296,9 @@ static bool delete_statement(struct result *x, uint32_t i, const bson_t *spec, s
   return match_ok(s.query.match, err);
 }
 
-static bool run_all(struct request *r, struct documents *given, struct result *x,
-                    bool (*run)(struct result *x, uint32_t i, const bson_t *one, struct error *err),
-                    struct error *err) {
+[[nodiscard]] static bool run_all(struct request *r, struct documents *given, struct result *x,
+                                  bool (*run)(struct result *x, uint32_t i, const bson_t *one, struct error *err),
+                                  struct error *err) {
   bson_t one;
   struct error why;
   bool ordered = doc_bool(r->body, "ordered", true);

@@ -11,14 +11,14 @@
 
 struct own_documents;
 
-struct own_documents *own_documents_open(const char *dbpath, struct error *err);
+[[nodiscard]] struct own_documents *own_documents_open(const char *dbpath, struct error *err);
 void own_documents_free(struct own_documents *all); // NULL is allowed
 
 // These functions run insert, update, delete and drop on the collection r->ns.
-bool own_insert(struct request *r, struct documents *docs, bson_t *reply, struct error *err);
-bool own_update(struct request *r, struct documents *specs, bson_t *reply, struct error *err);
-bool own_delete(struct request *r, struct documents *specs, bson_t *reply, struct error *err);
-bool own_drop(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool own_insert(struct request *r, struct documents *docs, bson_t *reply, struct error *err);
+[[nodiscard]] bool own_update(struct request *r, struct documents *specs, bson_t *reply, struct error *err);
+[[nodiscard]] bool own_delete(struct request *r, struct documents *specs, bson_t *reply, struct error *err);
+[[nodiscard]] bool own_drop(struct request *r, bson_t *reply, struct error *err);
 
 // Copies the collection's documents into the arena, in the order of insertion, and returns their number.
 size_t own_documents_list(const struct node *n, struct arena *a, const char *ns, const bson_t ***docs);

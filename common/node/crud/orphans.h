@@ -11,7 +11,7 @@ bool orphan_is_written(const struct batch *b, const struct collection *c, const 
 // Deletes the orphan that has the _id of `doc`, if there is one, without a change event. Unless `even_if_in_use` is
 // set, an orphan that a cursor may still need is kept. Outside a transaction the caller must return STEP_WAIT if
 // *removed is set, because the deletion is not visible before it is applied.
-enum step orphan_remove(struct batch *b, struct collection *c, const bson_t *doc, bool even_if_in_use, bool *removed,
-                        struct error *err);
+[[nodiscard]] enum step orphan_remove(struct batch *b, struct collection *c, const bson_t *doc, bool even_if_in_use,
+                                      bool *removed, struct error *err);
 
 #endif

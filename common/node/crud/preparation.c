@@ -27,7 +27,7 @@ struct ahead {
   struct error err;
 };
 
-static bool evaluate(const struct task *t, struct preparation *out, struct error *err) {
+[[nodiscard]] static bool evaluate(const struct task *t, struct preparation *out, struct error *err) {
   const struct batch *b = t->batch;
   const struct recipe *r = &t->recipe;
   *out = (struct preparation){.modified = true};

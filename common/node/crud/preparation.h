@@ -30,7 +30,7 @@ struct recipe {
 };
 
 // Evaluates the recipe for `row`, which is NULL for a new document. *out is valid until the batch's next document.
-enum step prepare_document(struct batch *b, const struct collection *c, const struct exec_row *row,
-                           const struct recipe *recipe, struct preparation *out, struct error *err);
+[[nodiscard]] enum step prepare_document(struct batch *b, const struct collection *c, const struct exec_row *row,
+                                         const struct recipe *recipe, struct preparation *out, struct error *err);
 
 #endif

@@ -27,8 +27,8 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
   return s->update != NULL;
 }
 
-static bool parse_update(struct request *r, struct arena *a, const bson_t *spec, struct update_statement *s,
-                         struct error *err) {
+[[nodiscard]] static bool parse_update(struct request *r, struct arena *a, const bson_t *spec,
+                                       struct update_statement *s, struct error *err) {
   if (!update_modification_parse(r, a, spec, "u", s, err)) return false;
   if (s->multi && update_is_replacement(s->update)) {
     return error_set(err, ERR_FailedToParse, "multi update is not supported for replacement-style update");

@@ -37,8 +37,8 @@ static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *b
 
 // Fails with WouldChangeOwningShard, because the document's new shard key belongs to another shard. The router must
 // delete the document here and insert it there.
-static enum step would_change_shard(struct batch *b, const struct update_statement *s, const bson_t *before,
-                                    const bson_t *after, struct error *err) {
+[[nodiscard]] static enum step would_change_shard(struct batch *b, const struct update_statement *s,
+                                                  const bson_t *before, const bson_t *after, struct error *err) {
   bson_t *extra = arena_bson(b->scratch);
   BSON_APPEND_DOCUMENT(extra, "preImage", before);
   BSON_APPEND_DOCUMENT(extra, "postImage", after);
@@ -51,7 +51,8 @@ static enum step would_change_shard(struct batch *b, const struct update_stateme
   return STEP_FAILED;
 }
 
-static bool check_no_array_in_key(struct batch *b, const struct collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool check_no_array_in_key(struct batch *b, const struct collection *c, const bson_t *doc,
+                                                struct error *err) {
   if (shard_key_check_updated(c->shard_key, doc, err)) return true;
   rejections_note(b->r->op, REJECTION_ARRAY_IN_KEY);
   return false;
@@ -65,8 +66,9 @@ struct place {
   bool elsewhere; // the router takes the document to another shard
 };
 
-static enum step place_update(struct batch *b, const struct update_statement *s, struct collection *c,
-                              const bson_t *before, const bson_t *after, struct place *to, struct error *err) {
+[[nodiscard]] static enum step place_update(struct batch *b, const struct update_statement *s, struct collection *c,
+                                            const bson_t *before, const bson_t *after, struct place *to,
+                                            struct error *err) {
   if (bson_empty(c->shard_key)) return STEP_DONE;
   if (index_fields_same(c->shard_key, before, after))
     return collection_point_of(c, b->scratch, after, &to->at, err) ? STEP_DONE : STEP_FAILED;
@@ -139,8 +141,8 @@ static void add_update(struct batch *b, struct collection *c, const struct exec_
 // applyOps can meet a later document whose _id is equal to the operation's but not identical because of a
 // collation. Its pipeline therefore runs again without the old _id, and check_same_id() compares the two. The change has no
 // outline, so it is logged as a replacement.
-static bool replace_with_id(const struct update_statement *s, struct arena *a, const bson_t *before,
-                            struct preparation *out, struct error *err) {
+[[nodiscard]] static bool replace_with_id(const struct update_statement *s, struct arena *a, const bson_t *before,
+                                          struct preparation *out, struct error *err) {
   bson_t *anonymous = DOC_WITHOUT(a, before, "_id");
   *err = (struct error){0};
   bool ok = update_apply(s->update, a, anonymous, -1, s->now_ms, false, &out->after, &out->modified, err);
@@ -148,8 +150,8 @@ static bool replace_with_id(const struct update_statement *s, struct arena *a, c
   return ok;
 }
 
-static bool check_same_id(struct batch *b, const struct collection *c, const bson_t *before, const bson_t *after,
-                          struct error *err) {
+[[nodiscard]] static bool check_same_id(struct batch *b, const struct collection *c, const bson_t *before,
+                                        const bson_t *after, struct error *err) {
   struct buf was __attribute__((cleanup(buf_cleanup))) = {0}, is __attribute__((cleanup(buf_cleanup))) = {0};
   bson_value_t id;
   if (document_id(before, &id)) collection_id_key(c, &was, &id);
@@ -161,8 +163,8 @@ static bool check_same_id(struct batch *b, const struct collection *c, const bso
                    has_id ? value_text(b->scratch, &id) : "(removed)");
 }
 
-static bool make_version(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
-                         struct error *err) {
+[[nodiscard]] static bool make_version(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
+                                       struct error *err) {
   struct update_statement *s = statement;
   const bson_t *made;
   if (!before && s->supplied) return document_for_insert(a, s->supplied, &out->after, err);
@@ -177,8 +179,8 @@ static bool make_version(void *statement, struct arena *a, const bson_t *before,
   return budget_check(s->query.options.budget, err);
 }
 
-static enum step prepare(struct batch *b, struct update_statement *s, const struct collection *c,
-                         const struct exec_row *row, struct preparation *out, struct error *err) {
+[[nodiscard]] static enum step prepare(struct batch *b, struct update_statement *s, const struct collection *c,
+                                       const struct exec_row *row, struct preparation *out, struct error *err) {
   return prepare_document(b, c, row, &(struct recipe){make_version, answer_of, s, s->query.options.budget}, out, err);
 }
 
@@ -215,8 +217,8 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
 
 // Checks whether an upsert's document belongs to another shard than the one that its filter was routed to. In that case
 // the router must insert it there.
-static enum step place_upsert(struct batch *b, const struct collection *c, const bson_t *doc, bool *moves,
-                              struct error *err) {
+[[nodiscard]] static enum step place_upsert(struct batch *b, const struct collection *c, const bson_t *doc, bool *moves,
+                                            struct error *err) {
   struct shard_point at;
   struct error elsewhere = {0};
   *moves = false;
@@ -240,7 +242,8 @@ static enum step place_upsert(struct batch *b, const struct collection *c, const
   return STEP_FAILED;
 }
 
-static enum step leave_insert(struct batch *b, struct collection *c, const struct preparation *p, struct error *err) {
+[[nodiscard]] static enum step leave_insert(struct batch *b, struct collection *c, const struct preparation *p,
+                                            struct error *err) {
   enum step step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
   if (!document_is_valid(b, p, err)) return STEP_FAILED;
@@ -259,7 +262,8 @@ static bool is_found_again(struct batch *b, const struct update_statement *s, co
   return found;
 }
 
-static enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
+[[nodiscard]] static enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c,
+                                             struct error *err) {
   struct preparation p;
   enum step step = prepare(b, s, c, NULL, &p, err);
   if (step != STEP_DONE) return step;

@@ -30,16 +30,16 @@ struct update_statement {
 };
 
 // Reads {q, u, multi, upsert, ...}; the filter's options come from the command. *s and what it refers to live in `a`.
-bool update_statement_parse(struct request *r, struct arena *a, const bson_t *spec, struct update_statement *s,
-                            struct error *err);
+[[nodiscard]] bool update_statement_parse(struct request *r, struct arena *a, const bson_t *spec,
+                                          struct update_statement *s, struct error *err);
 // Parses only the modification: the operators, replacement or pipeline in spec's `field`, and spec's arrayFilters.
 // s->query must already be parsed.
-bool update_modification_parse(struct request *r, struct arena *a, const bson_t *spec, const char *field,
-                               struct update_statement *s, struct error *err);
+[[nodiscard]] bool update_modification_parse(struct request *r, struct arena *a, const bson_t *spec, const char *field,
+                                             struct update_statement *s, struct error *err);
 // An act_on() for struct update_statement.
-enum step update_document(struct batch *b, void *statement, struct collection *c, const struct exec_row *row,
-                          struct error *err);
+[[nodiscard]] enum step update_document(struct batch *b, void *statement, struct collection *c,
+                                        const struct exec_row *row, struct error *err);
 // Evaluates a whole statement as a batch_evaluate(). It finds and updates the documents, or else performs the upsert.
-enum step update_evaluate(struct batch *b, void *statement, struct error *err);
+[[nodiscard]] enum step update_evaluate(struct batch *b, void *statement, struct error *err);
 
 #endif

@@ -22,7 +22,8 @@ enum { N_FIELDS = sizeof fields / sizeof *fields };
 
 // --- options ---
 
-static bool one_of(const bson_t *command, const char *field, const char *const *values, struct error *err) {
+[[nodiscard]] static bool one_of(const bson_t *command, const char *field, const char *const *values,
+                                 struct error *err) {
   const char *value = doc_str(command, field, NULL);
   bool known = !value;
   for (size_t i = 0; values[i]; i++) known |= !known && !strcmp(values[i], value);

@@ -7,7 +7,7 @@
 
 // Checks the three validation options of a create or collMod command. Fails with BadValue, with InvalidOptions for one
 // of the cluster's internal collections, or with an error of the filter's parser.
-bool validation_check(struct arena *a, const char *ns, const bson_t *command, struct error *err);
+[[nodiscard]] bool validation_check(struct arena *a, const char *ns, const bson_t *command, struct error *err);
 // Returns the collection's options with the command's validation options applied. If `modifies` is set, it also fills
 // in the default level and action, as collMod does.
 const bson_t *validation_options(struct arena *a, const bson_t *options, const bson_t *command, bool modifies);
@@ -35,6 +35,7 @@ struct validity validation_judge(struct validators *v, struct arena *a, const st
                                  const bson_t *doc, struct budget *budget);
 // Acts on a verdict. For an invalid document, it logs a warning or fails with DocumentValidationFailure, whose errInfo
 // is allocated from `a`.
-bool validation_enforce(struct arena *a, const char *ns, const bson_t *doc, struct validity v, struct error *err);
+[[nodiscard]] bool validation_enforce(struct arena *a, const char *ns, const bson_t *doc, struct validity v,
+                                      struct error *err);
 
 #endif

@@ -12,7 +12,7 @@ static bool owns_stored(struct node *n, struct arena *a, const char *db) {
   return c && !(n->hooks.has_orphaned_range && n->hooks.has_orphaned_range(n->hooks.ctx, c));
 }
 
-static bool read_stored(void *ctx, struct operation *op, bson_t *out, struct error *err) {
+[[nodiscard]] static bool read_stored(void *ctx, struct operation *op, bson_t *out, struct error *err) {
   struct node *n = ctx;
   const struct operation *owner = op;
   while (owner && !operation_request(owner)) owner = owner->parent;

@@ -42,7 +42,7 @@ enum {
   MAX_RECHECKS = 20,
 };
 
-static bool enter(struct batch *b, struct error *err) {
+[[nodiscard]] static bool enter(struct batch *b, struct error *err) {
   enum { INCOMPLETE_TRANSACTION_HISTORY = 217 };
   if (!node_enter(b->r, b->op->arena, b->ns, true, &b->access, err)) return false;
   // Look for the session's marker of incomplete history only now, because one can arrive while the command waits for a
@@ -81,7 +81,7 @@ static bool is_delete(const struct request *r) {
          (!strcmp(r->command->name, "findAndModify") && doc_bool(r->body, "remove", false));
 }
 
-static bool admit(struct batch *b, bool is_bulk, struct error *err) {
+[[nodiscard]] static bool admit(struct batch *b, bool is_bulk, struct error *err) {
   bool only_deletes = !b->transaction && is_delete(b->r);
   return write_admit_batch(b->op, b->n->repl, (struct batch_kind){is_bulk, only_deletes}, err);
 }
@@ -140,7 +140,7 @@ void batch_remember(struct batch *b, const bson_t *after) {
 
 // Takes the session's lock and looks for the statement's record again. Another attempt may have executed the statement
 // since the first lookup, and only the result under the lock is reliable.
-static enum step check_session(struct batch *b, struct error *err) {
+[[nodiscard]] static enum step check_session(struct batch *b, struct error *err) {
   if (!b->retryable) return STEP_DONE;
   if (!write_lock_retryable(b->w, b->client->lsid, b->client->txn_number)) return STEP_WAIT;
   if (!session_txn_is_current(b->client, err)) return STEP_FAILED;
@@ -176,7 +176,7 @@ static bool lock_reserved(const struct batch *b, struct write *w) {
   return !c || write_lock_document(w, c, b->reserved.rid);
 }
 
-static bool await_reservation(struct batch *b, struct error *err) {
+[[nodiscard]] static bool await_reservation(struct batch *b, struct error *err) {
   if (b->reserved.state != RESERVATION_WANTED) return true;
   while (!lock_reserved(b, b->reserved.lock))
     if (!write_wait(b->op, b->reserved.lock, err)) return false;
@@ -230,7 +230,7 @@ void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
 }
 
 // If the collection has left this shard since the version check, the router must retry instead of reporting a mismatch.
-static enum step check_uuid(struct batch *b, struct error *err) {
+[[nodiscard]] static enum step check_uuid(struct batch *b, struct error *err) {
   if (!b->expects_uuid || expected_uuid_check_request(b->r, b->ns, err)) return STEP_DONE;
   return node_still(b->n, b->access, true, err) ? STEP_FAILED : STEP_AGAIN;
 }
@@ -281,7 +281,7 @@ static void end_many(struct batch *b) {
 // Checks the session again for a statement that has failed or has changed nothing. It may have seen the effects of
 // another attempt of itself, which ran while this attempt yielded. It must then return that attempt's reply instead of
 // its own result.
-static enum step conclude(struct batch *b, enum step step, struct error *err) {
+[[nodiscard]] static enum step conclude(struct batch *b, enum step step, struct error *err) {
   struct error too_old;
   if (step != STEP_FAILED && (step != STEP_DONE || b->acted)) return step;
   if (b->view.unawaited_ts) return STEP_WAIT; // no lock protects this result (rule F1)
@@ -321,7 +321,7 @@ bool batch_wait(struct batch *b, struct error *err) {
 // partly written, so the error becomes InterruptedDueToReplStateChange.
 // MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written. So
 // does a router's client with realisticFailures.
-static bool fail_command(const struct batch *b, struct error *err) {
+[[nodiscard]] static bool fail_command(const struct batch *b, struct error *err) {
   if (err->code != ERR_NotWritablePrimary) return false;
   bool partly = write_last_index(b->w) != 0;
   bool is_like_direct = realistic_failures && operation_concern(b->op)->for_client;
@@ -332,7 +332,7 @@ static bool fail_command(const struct batch *b, struct error *err) {
 }
 
 // overlay_conclude() knows whether the write concern needs the barrier, and it keeps the result if that wait fails.
-static bool confirm_primary(struct batch *b, struct error *err) {
+[[nodiscard]] static bool confirm_primary(struct batch *b, struct error *err) {
   if (!b->view.sees_overlay) return repl_confirm(b->op, b->n->repl, err);
   operation_concern(b->op)->needs_barrier = true;
   return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -341,7 +341,7 @@ static bool confirm_primary(struct batch *b, struct error *err) {
 // Commits the evaluated statements.
 // invariant: a statement's result never rests on stale data. If there is no entry to commit, a barrier therefore
 // confirms that this member is still the primary.
-static bool commit_evaluated(struct batch *b, struct error *err) {
+[[nodiscard]] static bool commit_evaluated(struct batch *b, struct error *err) {
   end_reservation(b);
   uint64_t before = write_last_index(b->w);
   bool barrier = !b->transaction; // a transaction's commit confirms the primary for all its statements
@@ -359,7 +359,7 @@ static void note_read_time(const struct batch *b) {
     state->read_time = BSON_MAX(state->read_time, store_changed_until(b->n->store, b->ns));
 }
 
-static bool commit_last(struct batch *b, struct error *err) {
+[[nodiscard]] static bool commit_last(struct batch *b, struct error *err) {
   // A current own view has changes that are still to be applied, and their commit confirms the primary.
   bool has_changes = !write_is_empty(b->w) || (b->view.own_view && !batch_own_view_is_outdated(b));
   if (b->transaction || !has_changes) return commit_evaluated(b, err);
@@ -375,7 +375,7 @@ bool batch_commit(struct batch *b, struct error *err) {
   return true;
 }
 
-static bool check_again(struct batch *b, struct error *err) {
+[[nodiscard]] static bool check_again(struct batch *b, struct error *err) {
   if (!commit_evaluated(b, err)) return false;
   bool waited = !b->many || b->n->hooks.many_wait(b->op, b->n->hooks.ctx, b->access, err);
   if (!waited && !(b->partly && err->code == ERR_ExceededTimeLimit)) return false;
@@ -397,7 +397,7 @@ static bool check_again(struct batch *b, struct error *err) {
 
 // Creates the collection for its first insert. Outside a transaction, the creation is a separate log entry, which is
 // committed before the documents are evaluated.
-static enum step create_implicitly(struct batch *b, struct error *err) {
+[[nodiscard]] static enum step create_implicitly(struct batch *b, struct error *err) {
   struct node *n = b->n;
   struct write *w = b->w;
   if (b->transaction) return creation_add(b->r, b->ns, arena_bson(b->op->arena), err) ? STEP_DONE : STEP_FAILED;
@@ -539,7 +539,8 @@ static const bson_t *find_answer(struct batch *b) {
   return answer;
 }
 
-static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
+[[nodiscard]] static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement,
+                                                 struct error *err) {
   batch_view_attach(b);
   enum step step = evaluate(b, statement, err);
   bool outdated = step == STEP_FAILED && batch_view_explains(b, err);
@@ -550,8 +551,8 @@ static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, voi
   return step;
 }
 
-static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
-                                  const bson_t **answer, struct error *err) {
+[[nodiscard]] static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch_evaluate evaluate,
+                                                void *statement, const bson_t **answer, struct error *err) {
   b->statement = i;
   b->is_last = i + 1 == total;
   if (b->for_client) write_changes(b->w)->position = (uint32_t)session_statement_id(&b->ids, i);

@@ -112,11 +112,11 @@ struct batch {
 
 // Initializes the batch and checks the namespace, the transaction number and the versions. The batch's memory is in
 // r->op's arena.
-bool batch_begin(struct batch *b, struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool batch_begin(struct batch *b, struct request *r, const char *ns, struct error *err);
 
 // Starts a multi-document statement (node_hooks.many_begin). Call it first in each attempt. `c` is the current
 // collection, or NULL. Fails with QueryPlanKilled if the statement began on a different collection.
-enum step batch_many(struct batch *b, const struct collection *c, struct error *err);
+[[nodiscard]] enum step batch_many(struct batch *b, const struct collection *c, struct error *err);
 
 // Evaluates one attempt of a statement. It may yield only through the batch_ functions.
 typedef enum step (*batch_evaluate)(struct batch *b, void *statement, struct error *err);
@@ -132,22 +132,22 @@ enum outcome {
 void batch_abandon(struct batch *b);
 // Calls evaluate() until statement `i` of `total` is done or fails. If the versions are stale, the error applies to all
 // remaining statements.
-enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
-                       const bson_t **answer, struct error *err);
+[[nodiscard]] enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
+                                     const bson_t **answer, struct error *err);
 // Records err for a statement that could not be parsed.
-enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error *err);
+[[nodiscard]] enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error *err);
 
 // Returns the applied state of the collection in *out. If `create` is set, it creates a missing collection. It may then
 // yield, and STEP_WAIT means that the caller must look up the collection again.
-enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err);
+[[nodiscard]] enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err);
 // Proposes the changes, yields, and waits until write_admit() allows further evaluation.
-bool batch_pause(struct batch *b, struct error *err);
+[[nodiscard]] bool batch_pause(struct batch *b, struct error *err);
 // Proposes the changes and waits for the lock that was not available and for `view.unawaited_ts`. batch_run() calls it after
 // STEP_WAIT.
-bool batch_wait(struct batch *b, struct error *err);
+[[nodiscard]] bool batch_wait(struct batch *b, struct error *err);
 
 // Runs `work` after STEP_LONG. At that time the batch has no unproposed changes, and no lock except a reservation.
-bool batch_work(struct batch *b, struct error *err);
+[[nodiscard]] bool batch_work(struct batch *b, struct error *err);
 // Reserves a document, so that a slow evaluation of it can finish. Other writers of the document wait from the next
 // batch_pause() on. The reservation ends when the statement acts, finishes or waits for a lock, so it cannot cause a
 // deadlock. Does not yield.
@@ -159,12 +159,12 @@ struct query;
 // that is not applied yet. The caller must then return STEP_WAIT. Does not yield.
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
 // Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
-enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
+[[nodiscard]] enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
 // Adds a new version to `pending`. Does not yield.
 void batch_remember(struct batch *b, const bson_t *after);
 // Performs the last checks before a statement adds its effects. It takes the session and namespace locks, and checks
 // the primary role and the versions. Does not yield.
-enum step batch_may_act(struct batch *b, struct error *err);
+[[nodiscard]] enum step batch_may_act(struct batch *b, struct error *err);
 // Adds the statement's record for retries to the entry. `at` is the document's shard key, or NULL. Does not yield.
 void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, const struct collection *c,
                   const struct shard_point *at);
@@ -174,7 +174,7 @@ void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, 
 void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer);
 
 // Locks a document that the statement has read and will change. STEP_FAILED means WriteConflict. Does not yield.
-enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err);
+[[nodiscard]] enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err);
 // Makes a change that was added to the entry visible in the view of later statements. `doc` is NULL for a delete.
 // Does not yield.
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
@@ -183,7 +183,7 @@ void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t r
 void batch_matched(struct batch *b, size_t i, bool found);
 
 // Ends the batch. Proposes the remaining changes and waits for them as node_commit_last() does.
-bool batch_commit(struct batch *b, struct error *err);
+[[nodiscard]] bool batch_commit(struct batch *b, struct error *err);
 // Waits for the write concern, and appends writeErrors, writeConcernError and retriedStmtIds to the reply.
 void batch_reply(struct batch *b, bson_t *reply);
 
@@ -191,9 +191,9 @@ void batch_reply(struct batch *b, bson_t *reply);
 
 // Returns the document as it is stored, with `_id` first. Generates a missing `_id`. Fails with BadValue if the `_id`
 // is invalid, or with BSONObjectTooLarge.
-bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
+[[nodiscard]] bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
 // Works like document_for_insert() for a time series collection, in which the `_id` may also be an array.
-bool measurement_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
+[[nodiscard]] bool measurement_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
 // Replaces each top-level Timestamp(0, 0), except in `_id`, with the current time. This applies to a client's inserts
 // and replacements, unless the command has bypassEmptyTsReplacement.
 const bson_t *document_with_times(struct request *r, struct arena *a, const bson_t *doc);
@@ -202,14 +202,14 @@ bool document_id(const bson_t *doc, bson_value_t *id); // Returns false if there
 // --- unique.c: unique indexes ---
 
 // Computes the keys of `doc` in the index. There are none if `doc` is NULL, or if a partial or sparse index omits it.
-bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
-                   struct error *err);
+[[nodiscard]] bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
+                                 struct error *err);
 // Decides a document for the regular expressions in all partial filters (common/query/index/regex_filter.h), without a time
 // limit. Returns the job that the caller must run before it calls the function again, or NULL. Does not yield.
 struct filter_job *indexes_next_job(struct arena *a, const struct collection *c, const bson_t *doc);
 // Checks a document against INDEX_KEYS_MAX_BYTES and PCRE2's limits in every index. Code that proposes it without
 // unique_check(), such as a migration, must call this after indexes_next_job(). Fails with CannotBuildIndexKeys.
-bool indexes_check_limits(const struct collection *c, const bson_t *doc, struct error *err);
+[[nodiscard]] bool indexes_check_limits(const struct collection *c, const bson_t *doc, struct error *err);
 // index_values_of_key() appends the {field: value} pairs from which `key` was computed. It returns false if `key` is
 // not one of the document's keys or is hashed.
 struct collation;
@@ -218,26 +218,27 @@ bool index_values_of_key(struct arena *a, const struct collation *c, const bson_
 // Locks and checks the unique keys of a document that changes from `before` to `after`. `before` is NULL for an insert,
 // and `after` is NULL for a delete. It also checks that every index can hold the document. For an update, `rid` is the
 // document's record id. A duplicate gives STEP_FAILED with DuplicateKey (11000).
-enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
-                       struct error *err);
+[[nodiscard]] enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after,
+                                     int64_t rid, struct error *err);
 // Returns true if unique_check() will return STEP_LONG. `after` must then be prepared in advance (preparation.h).
 bool unique_check_takes_long(const struct collection *c, const bson_t *after);
 // Fills err with MongoDB's duplicate key error, including keyPattern and keyValue.
-bool duplicate_error(struct error *err, struct arena *a, const char *ns, const struct index *i, const bson_t *doc,
-                     struct key key);
+[[nodiscard]] bool duplicate_error(struct error *err, struct arena *a, const char *ns, const struct index *i,
+                                   const bson_t *doc, struct key key);
 
 // --- insert_step.c ---
 
 struct preparation;
 // Checks the ownership and the keys of a new document, chooses its file, and adds it. Inserts and upserts use it.
-enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p, struct error *err);
+[[nodiscard]] enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p,
+                                    struct error *err);
 // Checks the new version with the collection's validator, and with the daemon's hook for config collections. Call it in
 // the step that acts.
-bool document_is_valid(struct batch *b, const struct preparation *p, struct error *err);
+[[nodiscard]] bool document_is_valid(struct batch *b, const struct preparation *p, struct error *err);
 // Checks that this shard owns the document under the checked metadata. `at` is its shard key in `c`. Fails with
 // StaleConfig.
-bool document_is_owned(struct batch *b, const struct collection *c, const bson_t *doc, struct shard_point at,
-                       struct error *err);
+[[nodiscard]] bool document_is_owned(struct batch *b, const struct collection *c, const bson_t *doc,
+                                     struct shard_point at, struct error *err);
 
 // --- write_targets.c: finding the documents that a statement changes ---
 
@@ -247,8 +248,8 @@ typedef enum step (*act_on)(struct batch *b, void *ctx, struct collection *c, co
                             struct error *err);
 // Finds the first document in the query's order, and sets *found. May yield, but not after it has read the row. Sets *c
 // to the current version of the collection.
-enum step target_first(struct batch *b, struct collection **c, const struct query *q, struct exec_row *row, bool *found,
-                       struct error *err);
+[[nodiscard]] enum step target_first(struct batch *b, struct collection **c, const struct query *q,
+                                     struct exec_row *row, bool *found, struct error *err);
 // The shard key ranges to which a router restricts a statement that has already been executed on the other ranges.
 struct key_ranges;
 // Parses {onlyRanges: [{min, max}]}, whose bounds are encoded keys. A range without `max` is unbounded. An element
@@ -256,7 +257,8 @@ struct key_ranges;
 // in `a` and points into `spec`.
 struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec);
 // Calls act() once for each matching document in `only`. `done` records these documents, also across attempts.
-enum step target_each(struct batch *b, struct collection *c, const struct query *q, const struct key_ranges *only,
-                      struct map *done, act_on act, void *ctx, struct error *err);
+[[nodiscard]] enum step target_each(struct batch *b, struct collection *c, const struct query *q,
+                                    const struct key_ranges *only, struct map *done, act_on act, void *ctx,
+                                    struct error *err);
 
 #endif

@@ -18,7 +18,8 @@
 
 // Sets *c to the current version of the collection after a yield, because its indexes and files may have changed. Fails
 // if the collection has been dropped or renamed.
-static bool look_again(struct batch *b, const struct executor *e, struct collection **c, struct error *err) {
+[[nodiscard]] static bool look_again(struct batch *b, const struct executor *e, struct collection **c,
+                                     struct error *err) {
   struct view *v = b->access->view;
   // The statement could not act on the result, so it starts again now.
   if (batch_own_view_is_outdated(b)) return error_set(err, ERR_SnapshotTooOld, "the view of the batch is outdated");
@@ -28,7 +29,7 @@ static bool look_again(struct batch *b, const struct executor *e, struct collect
          error_set(err, ERR_QueryPlanKilled, "collection %s was dropped or renamed", b->ns);
 }
 
-static bool pause_scan(struct batch *b, struct executor *e, struct collection **c, struct error *err) {
+[[nodiscard]] static bool pause_scan(struct batch *b, struct executor *e, struct collection **c, struct error *err) {
   int64_t rid;
   executor_save(e);
   if (executor_is_outrun(e, &rid)) batch_reserve(b, executor_collection(e), rid);
@@ -39,8 +40,8 @@ static bool pause_scan(struct batch *b, struct executor *e, struct collection **
 
 // Plans the search and opens its executor. `one` means that the statement needs only the first row. The executor does
 // not sort, because a sort would lose the rows' locations. If *sorts is set, the caller must find the first row itself.
-static bool open_targets(struct batch *b, struct collection **c, const struct query *q, bool one, struct executor **e,
-                         bool *sorts, struct error *err) {
+[[nodiscard]] static bool open_targets(struct batch *b, struct collection **c, const struct query *q, bool one,
+                                       struct executor **e, bool *sorts, struct error *err) {
   struct plan *p = arena_alloc(b->plans, sizeof *p);
   if (!plan_choose(b->plans, *c, q, b->access, p, err)) return false;
   bool by_distance = p->by_distance;
@@ -60,8 +61,8 @@ static bool open_targets(struct batch *b, struct collection **c, const struct qu
 // shard.
 // invariant: a change names the file that the document is in now. Files are merged only during a wait. A transaction's
 // own version can still name a merged file, which write_seal() corrects.
-static bool reread(struct batch *b, struct executor *e, struct collection **c, struct exec_row *row, bool *there,
-                   struct error *err) {
+[[nodiscard]] static bool reread(struct batch *b, struct executor *e, struct collection **c, struct exec_row *row,
+                                 bool *there, struct error *err) {
   struct view *v = b->access->view;
   for (;;) {
     uint64_t unread = store_unread(b->n->store);
@@ -84,8 +85,8 @@ static void append_distance(struct batch *b, const struct query *q, const bson_t
 }
 
 // Scans all matches, and returns the first one in the query's sort order, or the nearest one for a geospatial query.
-static enum step least_row(struct batch *b, struct collection **c, const struct query *q, struct executor *e,
-                           struct exec_row *row, bool *found, struct error *err) {
+[[nodiscard]] static enum step least_row(struct batch *b, struct collection **c, const struct query *q,
+                                         struct executor *e, struct exec_row *row, bool *found, struct error *err) {
   struct buf best __attribute__((cleanup(buf_cleanup))) = {0}, key __attribute__((cleanup(buf_cleanup))) = {0};
   struct exec_row at;
   for (;;) {
@@ -133,8 +134,8 @@ enum step target_first(struct batch *b, struct collection **c, const struct quer
 }
 
 // Acts on one row. It waits for the row's locks here, so that a long scan does not have to start again.
-static enum step act_with_waits(struct batch *b, struct collection **c, struct executor *e, struct exec_row *row,
-                                act_on act, void *ctx, struct error *err) {
+[[nodiscard]] static enum step act_with_waits(struct batch *b, struct collection **c, struct executor *e,
+                                              struct exec_row *row, act_on act, void *ctx, struct error *err) {
   for (;;) {
     enum step step = act(b, ctx, *c, row, err);
     if (step != STEP_WAIT && step != STEP_LONG) return step;

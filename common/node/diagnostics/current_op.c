@@ -43,7 +43,8 @@ static void append_fsync_lock(struct listing *l) {
               BCON_INT64(l->node->own->fsync_locks), "}");
 }
 
-static bool append_rows(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err) {
+[[nodiscard]] static bool append_rows(struct request *r, const struct current_ops_wanted *w, bson_t *array,
+                                      struct error *err) {
   struct node *n = request_node(r);
   struct listing l = {.node = n, .array.bson = array};
   current_op_append(n->loop, n->host_port, w->internal, transaction_describe, array, &l.array.n);

@@ -11,6 +11,6 @@ struct current_ops_wanted {
 
 // Fills the empty array with a document for each operation, and with the other rows that `w` selects. May yield while
 // it lists the idle cursors.
-bool current_ops(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err);
+[[nodiscard]] bool current_ops(struct request *r, const struct current_ops_wanted *w, bson_t *array, struct error *err);
 
 #endif

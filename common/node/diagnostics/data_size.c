@@ -14,7 +14,7 @@ struct range {
   const bson_t *pattern, *min, *max; // `min` is NULL for the whole collection
 };
 
-static bool read_range(struct arena *a, const bson_t *body, struct range *x, struct error *err) {
+[[nodiscard]] static bool read_range(struct arena *a, const bson_t *body, struct range *x, struct error *err) {
   if (!optional_doc(a, body, "keyPattern", false, &x->pattern, err) ||
       !optional_doc(a, body, "min", false, &x->min, err) || !optional_doc(a, body, "max", false, &x->max, err))
     return false;
@@ -57,7 +57,8 @@ static const bson_t *first_key(struct arena *a, const struct index *x, const bso
 }
 
 // Opens a read of the requested range. Sets *empty if no key can lie between the bounds.
-static bool open_range(struct request *r, const char *ns, struct reading *x, bool *empty, struct error *err) {
+[[nodiscard]] static bool open_range(struct request *r, const char *ns, struct reading *x, bool *empty,
+                                     struct error *err) {
   enum { MIN_NOT_BEFORE_MAX = 51175 };
   struct arena *a = r->op->arena;
   struct range range;

@@ -21,7 +21,7 @@ static void md5_free(void *md5) {
   EVP_MD_CTX_free(md5);
 }
 
-static EVP_MD_CTX *md5_begin(struct arena *a, struct error *err) {
+[[nodiscard]] static EVP_MD_CTX *md5_begin(struct arena *a, struct error *err) {
   EVP_MD_CTX *md5 = EVP_MD_CTX_new();
   arena_on_free(a, md5_free, md5);
   if (md5 && EVP_DigestInit_ex(md5, EVP_md5(), NULL)) return md5;
@@ -34,7 +34,7 @@ static void md5_end(EVP_MD_CTX *md5, char text[MD5_TEXT]) {
   (void)hex_encode(text, hash, MD5_BYTES, HEX_LOWER);
 }
 
-static bool hash_collection(struct request *r, const char *name, char text[MD5_TEXT], struct error *err) {
+[[nodiscard]] static bool hash_collection(struct request *r, const char *name, char text[MD5_TEXT], struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   EVP_MD_CTX *md5 = md5_begin(a, err);
   bson_t *command = arena_bson(a);
@@ -74,7 +74,7 @@ static bool add_collection(void *ctx, struct collection *c) {
   return true;
 }
 
-static bool choose(struct hashed *h, struct error *err) {
+[[nodiscard]] static bool choose(struct hashed *h, struct error *err) {
   struct node *n = request_node(h->r);
   for (bson_iter_t it = doc_children(h->r->body, "collections"); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) return error_set(err, ERR_BadValue, "collections entries have to be strings");

@@ -5,6 +5,6 @@
 
 #include "common/service/requests/command.h"
 
-bool db_hash_run(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool db_hash_run(struct request *r, bson_t *reply, struct error *err);
 
 #endif

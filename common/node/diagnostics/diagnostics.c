@@ -8,44 +8,44 @@
 #include "common/node/internal.h"
 #include "common/node/rw_defaults.h"
 
-static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   return parameters_get(&request_node(r)->parameters, r, reply, err);
 }
 
-static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   return parameters_set(&request_node(r)->parameters, r, reply, err);
 }
 
-static bool profile_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool profile_run(struct request *r, bson_t *reply, struct error *err) {
   return profile_set(dispatcher_profile(request_node(r)->dispatcher), r, reply, err);
 }
 
-static bool conn_pool_stats_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool conn_pool_stats_run(struct request *r, bson_t *reply, struct error *err) {
   conn_pool_stats_append(request_node(r)->remotes, reply);
   return true;
 }
 
-static bool diagnostic_data_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool diagnostic_data_run(struct request *r, bson_t *reply, struct error *err) {
   diagnostic_data_append(r, request_node(r)->dispatcher, true, reply);
   return true;
 }
 
-static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *err) {
   command_line_append(request_node(r)->own->command_line, node_cluster_role(request_node(r), r->op->arena), reply);
   return true;
 }
 
-static bool top_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool top_run(struct request *r, bson_t *reply, struct error *err) {
   top_append(dispatcher_profile(request_node(r)->dispatcher)->top, reply);
   return true;
 }
 
-static bool list_commands_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool list_commands_run(struct request *r, bson_t *reply, struct error *err) {
   dispatcher_list(request_node(r)->dispatcher, reply);
   return true;
 }
 
-static bool hash_element_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool hash_element_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   bson_value_t v = *bson_iter_value(&it);
   int32_t seed = (int32_t)doc_i64(r->body, "seed", 0);

@@ -81,7 +81,7 @@ static bool has_index(const struct collection *c, const struct index *i) {
 }
 
 // Returns the current version of the collection, or NULL if it has lost one of the indexes or has been dropped.
-static struct collection *current(const struct checker *x, struct error *err) {
+[[nodiscard]] static struct collection *current(const struct checker *x, struct error *err) {
   struct collection *now = store_collection_by_uuid(x->c->store, x->c->uuid);
   for (size_t n = 0; now && now != x->c && n < x->out->n_indexes; n++)
     if (!has_index(now, x->out->indexes[n].index)) now = NULL;
@@ -89,7 +89,7 @@ static struct collection *current(const struct checker *x, struct error *err) {
   return now;
 }
 
-static bool pause_if_due(struct checker *x, struct error *err) {
+[[nodiscard]] static bool pause_if_due(struct checker *x, struct error *err) {
   if (!op_yield_due(x->op)) return true;
   scan_save(x->scan);
   return op_yield(x->op, err) && current(x, err);
@@ -100,7 +100,7 @@ static void save_scan(void *scan) {
 }
 
 // Evaluates a slow partial filter before expected_keys() needs its verdict. May yield.
-static bool decide(struct checker *x, const struct index *i, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool decide(struct checker *x, const struct index *i, const bson_t *doc, struct error *err) {
   struct budget budget;
   if (!i->form->regex_filter) return true;
   work_yields(x->op, &budget, save_scan, x->scan);
@@ -110,7 +110,7 @@ static bool decide(struct checker *x, const struct index *i, const bson_t *doc, 
 typedef bool (*row_fn)(struct checker *x, struct index_findings *f, const struct scan_row *row, struct error *err);
 
 // Calls fn for each row of the index, or for each document if `f` is NULL.
-static bool each_row(struct checker *x, struct index_findings *f, row_fn fn, struct error *err) {
+[[nodiscard]] static bool each_row(struct checker *x, struct index_findings *f, row_fn fn, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct collection *c = current(x, err);
   if (!c) return false;
@@ -173,8 +173,8 @@ static void note_duplicate(struct checker *x, struct index_findings *f, struct k
 
 // --- passes 1 and 2 ---
 
-static bool add_expected_rows(struct checker *x, struct index_findings *unused, const struct scan_row *row,
-                              struct error *err) {
+[[nodiscard]] static bool add_expected_rows(struct checker *x, struct index_findings *unused,
+                                            const struct scan_row *row, struct error *err) {
   const bson_t *doc = scan_document(x->scan, row);
   if (!doc) return true;
   doc = doc_copy(x->document, doc);
@@ -190,7 +190,8 @@ static bool add_expected_rows(struct checker *x, struct index_findings *unused, 
   return true;
 }
 
-static bool subtract_row(struct checker *x, struct index_findings *f, const struct scan_row *row, struct error *err) {
+[[nodiscard]] static bool subtract_row(struct checker *x, struct index_findings *f, const struct scan_row *row,
+                                       struct error *err) {
   struct document_place other;
   f->keys++;
   if (is_comparable(f->index)) *balance_of(x, row->rid) -= row_hash(f->index, row->key, row->rid);
@@ -217,8 +218,8 @@ static bool has_other_owner(const struct checker *x, const struct index *i, stru
   return i->unique && store_find_unique(x->c, i, key, &file, &owner) && owner != rid;
 }
 
-static bool find_missing_keys(struct checker *x, struct index_findings *f, const struct scan_row *row,
-                              const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool find_missing_keys(struct checker *x, struct index_findings *f, const struct scan_row *row,
+                                            const bson_t *doc, struct error *err) {
   if (!decide(x, f->index, doc, err)) return false;
   struct index_keys keys = expected_keys(x, f->index, doc);
   for (size_t k = 0; k < keys.n; k++) {
@@ -232,8 +233,8 @@ static bool find_missing_keys(struct checker *x, struct index_findings *f, const
   return pause_if_due(x, err);
 }
 
-static bool find_missing(struct checker *x, struct index_findings *unused, const struct scan_row *row,
-                         struct error *err) {
+[[nodiscard]] static bool find_missing(struct checker *x, struct index_findings *unused, const struct scan_row *row,
+                                       struct error *err) {
   const bson_t *doc = *balance_of(x, row->rid) ? scan_document(x->scan, row) : NULL;
   if (!doc) return true;
   doc = doc_copy(x->document, doc);
@@ -279,7 +280,8 @@ static bool is_expected(struct checker *x, const struct index *i, const struct s
 }
 
 // After a merge of files, the scan can return a row that no longer exists.
-static bool find_extra(struct checker *x, struct index_findings *f, const struct scan_row *row, struct error *err) {
+[[nodiscard]] static bool find_extra(struct checker *x, struct index_findings *f, const struct scan_row *row,
+                                     struct error *err) {
   if (!*balance_of(x, row->rid)) return true;
   struct scan_row copy = {.file = row->file, .rid = row->rid};
   const bson_t *doc;
@@ -303,7 +305,7 @@ static bool is_balanced(const struct checker *x) {
   return true;
 }
 
-static bool run_passes(struct checker *x, struct error *err) {
+[[nodiscard]] static bool run_passes(struct checker *x, struct error *err) {
   struct index_findings *begin = x->out->indexes, *end = begin + x->out->n_indexes;
   if (!each_row(x, NULL, add_expected_rows, err)) return false;
   for (struct index_findings *f = begin; f < end; f++)
@@ -317,7 +319,8 @@ static bool run_passes(struct checker *x, struct error *err) {
   return true;
 }
 
-static bool attempt(struct operation *op, struct collection *c, struct index_check *out, struct error *err) {
+[[nodiscard]] static bool attempt(struct operation *op, struct collection *c, struct index_check *out,
+                                  struct error *err) {
   struct arena *a = op->arena;
   *out = (struct index_check){.collection = collection_hold(a, c),
                               .indexes = arena_alloc(a, c->n_indexes * sizeof *out->indexes),

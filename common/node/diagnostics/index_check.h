@@ -27,6 +27,7 @@ struct index_check {
 // Checks the active files of the collection. The result lives in the operation's arena. May yield. The check starts
 // again if an index or a file is dropped, and it fails with QueryPlanKilled (175) if that happens repeatedly or if the
 // collection is dropped.
-bool index_check_run(struct operation *op, struct collection *c, struct index_check *out, struct error *err);
+[[nodiscard]] bool index_check_run(struct operation *op, struct collection *c, struct index_check *out,
+                                   struct error *err);
 
 #endif

@@ -22,20 +22,20 @@
 #include "common/store/files/freeze.h"
 #include "common/store/files/disk_space.h"
 
-static bool no_room(struct node *n, struct error *err) {
+[[nodiscard]] static bool no_room(struct node *n, struct error *err) {
   return error_set(err, ERR_OutOfDiskSpace,
                    "the disk of %s is full: nothing is changed there until %d MiB are free "
                    "in the file system of its data directory",
                    n->host_port, FULL_BYTES >> 20);
 }
 
-static bool has_room(struct node *n, struct error *err) {
+[[nodiscard]] static bool has_room(struct node *n, struct error *err) {
   return !store_is_full(n->store) || no_room(n, err);
 }
 
 // --- fsync ---
 
-static bool lock(struct request *r, struct error *err) {
+[[nodiscard]] static bool lock(struct request *r, struct error *err) {
   enum { ACQUISITION_MS = 90000 };
   struct node *n = request_node(r);
   int64_t ms = doc_i64(r->body, "fsyncLockAcquisitionTimeoutMillis", ACQUISITION_MS);
@@ -48,7 +48,7 @@ static bool lock(struct request *r, struct error *err) {
   return ok;
 }
 
-static bool flush(struct request *r, struct error *err) {
+[[nodiscard]] static bool flush(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   if (!mutex_lock(r->op, &n->own->fsync_locking, err)) return false;
   bool ok = true;
@@ -62,7 +62,7 @@ static bool flush(struct request *r, struct error *err) {
   return ok && op_check(r->op, err);
 }
 
-static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   enum member_state state = repl_state(n->repl);
   if (state != MEMBER_PRIMARY && state != MEMBER_SECONDARY)
@@ -79,7 +79,7 @@ static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   // A router releases only a lock that was taken on a primary. Any other lock belongs to another client.
   bool anothers = doc_has(r->body, "$_ofPrimary") && !repl_paused_in_office(n->repl);
@@ -144,7 +144,7 @@ bool maintenance_admit(struct request *r, struct error *err) {
   return (!repl_in_office(n->repl) && strcmp(r->db, "local") != 0) || repl_await_resume(r->op, n->repl, err);
 }
 
-static bool lock_info_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool lock_info_run(struct request *r, bson_t *reply, struct error *err) {
   repl_append_locks(request_node(r)->repl, reply);
   return true;
 }
@@ -156,8 +156,8 @@ static uint32_t file_at(const struct collection *c, size_t i) { // i == n_files 
 }
 
 // Compacts one file at a time. Writes wait during each file, and continue between the files.
-static bool compact_files(struct operation *op, struct node *n, const struct collection *c, int64_t *freed,
-                          struct error *err) {
+[[nodiscard]] static bool compact_files(struct operation *op, struct node *n, const struct collection *c,
+                                        int64_t *freed, struct error *err) {
   enum { BETWEEN_MS = 10 };
   for (size_t i = 0; i <= c->n_files; i++) {
     if (!repl_pause(op, n->repl, err)) return false;
@@ -177,7 +177,7 @@ bool maintenance_add_unused_bytes(struct operation *op, const struct collection 
   return true;
 }
 
-static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   int64_t least_mb = doc_i64(r->body, "freeSpaceTargetMB", 0), unused = 0, freed = 0;
   bool dry = doc_bool(r->body, "dryRun", false);
@@ -224,11 +224,11 @@ void maintenance_tick(struct node *n) {
   n->own->default_max_time_ms = ms && !node_cluster_role(n, a) ? ms : 0;
 }
 
-static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   return cluster_parameters_get(request_node(r)->dispatcher, r, reply, err);
 }
 
-static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   if (node_cluster_role(n, r->op->arena))
     return error_set(err, ERR_CommandNotSupported, "in a sharded cluster, setClusterParameter is for a mongos");

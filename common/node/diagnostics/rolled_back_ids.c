@@ -17,7 +17,7 @@ struct search {
   struct bson_array found;
 };
 
-static bool read_ids(const struct request *r, struct search *s, struct error *err) {
+[[nodiscard]] static bool read_ids(const struct request *r, struct search *s, struct error *err) {
   bson_t ids;
   if (!doc_doc(r->body, "ids", &ids) || bson_count_keys(&ids) > MAX_IDS)
     return error_set(err, ERR_BadValue, "ids must be an array of at most %d integers", MAX_IDS);
@@ -31,7 +31,7 @@ static bool read_ids(const struct request *r, struct search *s, struct error *er
 }
 
 // Searches one rollback file. A damaged file is read up to the damage.
-static bool search_file(struct operation *op, struct search *s, const char *path, struct error *err) {
+[[nodiscard]] static bool search_file(struct operation *op, struct search *s, const char *path, struct error *err) {
   bson_reader_t *reader = bson_reader_new_from_file(path, NULL);
   if (!reader) return error_set(err, ERR_OperationFailed, "Cannot open the rollback file %s", path);
   bool ok = true;
@@ -48,7 +48,8 @@ static bool search_file(struct operation *op, struct search *s, const char *path
 }
 
 // Searches all files of a collection, because the history lists only those of the last rollbacks.
-static bool search_directory(struct operation *op, struct search *s, const char *file, struct error *err) {
+[[nodiscard]] static bool search_directory(struct operation *op, struct search *s, const char *file,
+                                           struct error *err) {
   const char *slash = strrchr(file, '/'), *path = slash ? arena_strndup(op->arena, file, (size_t)(slash - file)) : ".";
   if (map_gets(s->visited, path)) return true;
   (void)map_puts(s->visited, path, s);
@@ -65,7 +66,7 @@ static bool search_directory(struct operation *op, struct search *s, const char 
   return ok;
 }
 
-static bool search_history(struct request *r, struct search *s, const bson_t *status, struct error *err) {
+[[nodiscard]] static bool search_history(struct request *r, struct search *s, const bson_t *status, struct error *err) {
   bson_t rollback, file;
   for (struct array_reader history = array_at(status, "rollbacks.history"); array_next_doc(&history, &rollback);) {
     for (struct array_reader files = array_at(&rollback, "files"); array_next_doc(&files, &file);) {
@@ -76,7 +77,7 @@ static bool search_history(struct request *r, struct search *s, const bson_t *st
   return true;
 }
 
-static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   if (!r->coll || !is_watch_database(arena_strndup(a, r->coll, strcspn(r->coll, "."))))
     return error_set(err, ERR_InvalidNamespace, "_shardletRolledBack accepts only a collection of shardlet watch");

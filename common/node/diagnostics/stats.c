@@ -139,8 +139,8 @@ static void append_file_system(const struct node *n, int64_t scale, bson_t *repl
 }
 
 // Documents and indexes share their files, so no free page belongs to an index. May yield.
-static bool append_free_storage(struct request *r, const bson_t *namespaces, double scale, bson_t *reply,
-                                struct error *err) {
+[[nodiscard]] static bool append_free_storage(struct request *r, const bson_t *namespaces, double scale, bson_t *reply,
+                                              struct error *err) {
   int64_t bytes = 0;
   for (bson_iter_t it = doc_iter(namespaces); bson_iter_next(&it);) {
     struct collection *c = store_collection(request_node(r)->store, bson_iter_utf8(&it, NULL));

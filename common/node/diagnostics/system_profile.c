@@ -86,7 +86,7 @@ static const bson_t *next_as_kept(struct profile_scan *s, bool tails) {
   return doc_copy(s->row, profiled_document(d, backward ? --s->end : s->first++));
 }
 
-static bool sort_all(struct operation *op, struct profile_scan *s, struct error *err) {
+[[nodiscard]] static bool sort_all(struct operation *op, struct profile_scan *s, struct error *err) {
   s->sorter = sorter_new(s->arena, s->query->sort, 0);
   for (const bson_t *doc; (doc = next_as_kept(s, false));)
     if (!sorter_add(s->sorter, doc, err) || !op_yield_if_due(op, err)) return false;

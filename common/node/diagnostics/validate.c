@@ -35,8 +35,8 @@ static struct validation validation_begin(struct arena *a, struct collection *c)
 
 // Counts the documents that the index leads to, or all documents if `i` is NULL. The index is scanned directly, because
 // the planner uses neither a hidden index nor a whole wildcard index.
-static bool count_by_index(struct request *r, struct collection *c, const struct index *i, int64_t *n,
-                           struct error *err) {
+[[nodiscard]] static bool count_by_index(struct request *r, struct collection *c, const struct index *i, int64_t *n,
+                                         struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct scan *s = scan_open(a, c, &(struct scan_spec){.index = i});
   struct scan_row row;
@@ -58,7 +58,8 @@ static void report_index(struct validation *v, const struct index *i, int64_t ke
   BCON_APPEND(v->details, BCON_UTF8(i->name), "{", "valid", BCON_BOOL(usable && consistent), "}");
 }
 
-static bool attempt_counts(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+[[nodiscard]] static bool attempt_counts(struct request *r, struct collection *c, struct validation *v,
+                                         struct error *err) {
   uint64_t from = store_last_change(c->store);
   if (!count_by_index(r, c, NULL, &v->records, err)) return false;
   for (size_t i = 0; i < c->n_indexes; i++) {
@@ -79,7 +80,8 @@ static bool attempt_counts(struct request *r, struct collection *c, struct valid
 }
 
 // Starts again if a merge or a range deletion removes a file during a scan.
-static bool count_documents(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+[[nodiscard]] static bool count_documents(struct request *r, struct collection *c, struct validation *v,
+                                          struct error *err) {
   enum { ATTEMPTS = 5 };
   for (int n = 1; !attempt_counts(r, c, v, err); n++) {
     c = store_collection_by_uuid(c->store, c->uuid);
@@ -99,7 +101,8 @@ static void warn_of_entries(struct validation *v, const char *kind, int64_t n, c
         arena_printf(v->arena, "Not all %s index entry inconsistencies are listed due to size limitations.", kind));
 }
 
-static bool compare_keys(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+[[nodiscard]] static bool compare_keys(struct request *r, struct collection *c, struct validation *v,
+                                       struct error *err) {
   struct index_check check;
   int64_t missing = 0, extra = 0;
   if (!index_check_run(r->op, c, &check, err)) return false;

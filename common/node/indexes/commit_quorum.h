@@ -8,10 +8,10 @@
 #include "common/node/node.h"
 
 // Fails if the quorum is invalid or if the set cannot satisfy it. Does not yield.
-bool commit_quorum_check(const struct request *r, struct error *err);
+[[nodiscard]] bool commit_quorum_check(const struct request *r, struct error *err);
 // Appends the field commitQuorum to the reply. Does not yield.
 void commit_quorum_append(const struct request *r, bson_t *reply);
 // Waits until the quorum has applied all that this member has applied. The caller must hold no lock.
-bool commit_quorum_await(struct request *r, struct error *err);
+[[nodiscard]] bool commit_quorum_await(struct request *r, struct error *err);
 
 #endif

@@ -115,8 +115,8 @@ static bool same_key(struct arena *a, const bson_t *x, const bson_t *y) {
 // a different index conflicts with `spec`. Several indexes can have the same key if an option distinguishes them.
 // `client` is false if the specification is copied from another shard. It is then compared less strictly, because a
 // collMod may be changing that index at this moment.
-static bool find_existing(struct arena *a, const bson_t *const *there, size_t n, const bson_t *spec, bool client,
-                          size_t *found, struct error *err) {
+[[nodiscard]] static bool find_existing(struct arena *a, const bson_t *const *there, size_t n, const bson_t *spec,
+                                        bool client, size_t *found, struct error *err) {
   size_t named = n, same = n;
   const char *name = doc_str(spec, "name", "");
   for (size_t i = 1; i < n; i++) {
@@ -152,7 +152,8 @@ static bool find_existing(struct arena *a, const bson_t *const *there, size_t n,
 // Checks that a sharded collection can enforce a unique index, which must begin with the shard key or with _id. An
 // unsharded collection can also have a stored shard key, by which it was moved, so the check depends on the access. A
 // request without a version check copies an index from another shard, and it is not checked.
-static bool check_unique(const struct ddl *d, const struct collection *c, const bson_t *spec, struct error *err) {
+[[nodiscard]] static bool check_unique(const struct ddl *d, const struct collection *c, const bson_t *spec,
+                                       struct error *err) {
   struct arena *a = d->op->arena;
   bool unique = doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false);
   if (!d->access || !d->access->filtered || !unique) return true;
@@ -175,7 +176,8 @@ static bool means_id_index(struct arena *a, const struct collection *c, const bs
 }
 
 // The _id index always exists, so a request for it must have the collection's collation.
-static bool check_id_collation(struct arena *a, const struct collection *c, const bson_t *spec, struct error *err) {
+[[nodiscard]] static bool check_id_collation(struct arena *a, const struct collection *c, const bson_t *spec,
+                                             struct error *err) {
   bson_t wanted, own;
   if (same_collation(spec, c->options)) return true;
   return error_set(err, ERR_BadValue,
@@ -206,8 +208,8 @@ struct wanted {
 
 // Normalises the specifications. An index without a collation inherits that of its collection. Specifications that are
 // copied from another shard are already complete, so they inherit nothing.
-static bool normalise_all(struct ddl *d, const struct collection *c, const bson_t *specs, struct wanted *out,
-                          struct error *err) {
+[[nodiscard]] static bool normalise_all(struct ddl *d, const struct collection *c, const bson_t *specs,
+                                        struct wanted *out, struct error *err) {
   struct arena *a = d->op->arena;
   for (bson_iter_t it = doc_iter(specs); bson_iter_next(&it);) {
     if (out->n_specs == MAX_INDEXES) return error_set(err, ERR_CannotCreateIndex, "too many indexes in one command");
@@ -230,8 +232,8 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
 }
 
 // Adds the declarations to the write; indexes of an empty collection are ready at once.
-static bool declare(struct ddl *d, struct write *w, struct collection *c, struct wanted *want,
-                    struct create_indexes_result *out, struct error *err) {
+[[nodiscard]] static bool declare(struct ddl *d, struct write *w, struct collection *c, struct wanted *want,
+                                  struct create_indexes_result *out, struct error *err) {
   bool empty = is_empty(c);
   size_t added = 0, found;
   const bson_t **there = arena_alloc(d->op->arena, (c->n_indexes + want->n_specs) * sizeof *there);
@@ -269,7 +271,7 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
   return true;
 }
 
-static bool build(struct ddl *d, const uint8_t uuid[16], const struct wanted *want, struct error *err) {
+[[nodiscard]] static bool build(struct ddl *d, const uint8_t uuid[16], const struct wanted *want, struct error *err) {
   const struct collection *c = store_collection_by_uuid(d->node->store, uuid);
   bson_t *builds = d->builds ? d->builds : arena_bson(d->op->arena);
   for (size_t i = 0; i < want->n_ids; i++) {
@@ -301,7 +303,7 @@ struct index_creation {
   struct create_indexes_result *result;
 };
 
-static enum ddl_effect evaluate_creation(struct ddl *d, struct write *w, void *ctx, struct error *err) {
+[[nodiscard]] static enum ddl_effect evaluate_creation(struct ddl *d, struct write *w, void *ctx, struct error *err) {
   const struct index_creation *x = ctx;
   struct collection *c = store_collection(d->node->store, x->ns);
   x->want->n_specs = x->want->n_ids = 0;
@@ -360,7 +362,7 @@ static bool serves_shard_key(const struct drops *d, const struct index *x) {
          !x->form->collation && index_form_is_of_values(x->form);
 }
 
-static bool drop_one(struct drops *d, const bson_value_t *which, struct error *err) {
+[[nodiscard]] static bool drop_one(struct drops *d, const bson_value_t *which, struct error *err) {
   const struct collection *c = d->c;
   bool by_name = which->value_type == BSON_TYPE_UTF8;
   const struct index *x = by_name ? collection_index(c, which->value.v_utf8.str)
@@ -387,7 +389,7 @@ static void drop_all(struct drops *d) {
 }
 
 // Checks that the drop keeps the _id index and, in a sharded collection, an index that begins with the shard key.
-static bool keeps_needed(const struct drops *d, struct error *err) {
+[[nodiscard]] static bool keeps_needed(const struct drops *d, struct error *err) {
   bool dropped = false, left = false;
   for (size_t i = 0; i < d->c->n_indexes; i++) {
     const struct index *x = d->c->indexes[i];
@@ -405,7 +407,7 @@ static bool is_star(const bson_value_t *v) {
   return v->value_type == BSON_TYPE_UTF8 && !strcmp(v->value.v_utf8.str, "*");
 }
 
-static bool choose_drops(struct drops *d, const bson_value_t *which, struct error *err) {
+[[nodiscard]] static bool choose_drops(struct drops *d, const bson_value_t *which, struct error *err) {
   if (is_star(which)) {
     drop_all(d);
     return true;
@@ -428,8 +430,8 @@ static bool choose_drops(struct drops *d, const bson_value_t *which, struct erro
   return keeps_needed(d, err);
 }
 
-static bool add_drops(struct ddl *ddl, struct write *w, const struct collection *c, const bson_value_t *which,
-                      struct error *err) {
+[[nodiscard]] static bool add_drops(struct ddl *ddl, struct write *w, const struct collection *c,
+                                    const bson_value_t *which, struct error *err) {
   struct arena *a = ddl->op->arena;
   struct drops d = {.arena = a, .c = c, .gone = arena_zalloc(a, c->n_indexes * sizeof *d.gone)};
   if (!bson_empty(c->shard_key) && !shard_key_parse(a, c->shard_key, &d.key, err)) return false;
@@ -449,7 +451,7 @@ struct index_removal {
   int32_t n_was;
 };
 
-static enum ddl_effect evaluate_removal(struct ddl *d, struct write *w, void *ctx, struct error *err) {
+[[nodiscard]] static enum ddl_effect evaluate_removal(struct ddl *d, struct write *w, void *ctx, struct error *err) {
   struct index_removal *x = ctx;
   const struct collection *c = store_collection(d->node->store, x->ns);
   const bson_t *done;

@@ -62,7 +62,7 @@ static struct collection *build_target(const struct index_build *b, const struct
   return *index ? c : NULL;
 }
 
-static bool report_duplicate(struct index_build *b, uint32_t file, int64_t rid, struct error *err) {
+[[nodiscard]] static bool report_duplicate(struct index_build *b, uint32_t file, int64_t rid, struct error *err) {
   const struct index *i;
   struct collection *c = build_target(b, &i);
   const bson_t *doc;
@@ -75,7 +75,7 @@ static bool report_duplicate(struct index_build *b, uint32_t file, int64_t rid, 
                    c ? c->ns : "(dropped)", c ? i->name : "(dropped)");
 }
 
-static bool report_failure(struct index_build *b, int32_t code, struct error *err) {
+[[nodiscard]] static bool report_failure(struct index_build *b, int32_t code, struct error *err) {
   const struct index *i;
   struct collection *c = build_target(b, &i);
   return error_set(err, code, "Index build failed: a document of %s cannot have a key in an index over %s%s",
@@ -111,8 +111,8 @@ static struct round next_round(const struct range_file *f, const struct build_pr
 }
 
 // Proposes the slices and waits until they are applied.
-static bool build_slices(struct operation *op, struct index_build *b, uint32_t file, const struct round *r,
-                         struct error *err) {
+[[nodiscard]] static bool build_slices(struct operation *op, struct index_build *b, uint32_t file,
+                                       const struct round *r, struct error *err) {
   struct write *w = write_begin(op, b->node->repl);
   for (size_t k = 0; k < r->n; k++) {
     change_index_build(write_changes(w), b->key.uuid, b->key.id, file, r->starts[k], r->rids[k]);
@@ -121,7 +121,7 @@ static bool build_slices(struct operation *op, struct index_build *b, uint32_t f
   return write_commit(op, w, err);
 }
 
-static bool build_file(struct operation *op, struct index_build *b, uint32_t file, struct error *err) {
+[[nodiscard]] static bool build_file(struct operation *op, struct index_build *b, uint32_t file, struct error *err) {
   int64_t decided = 0; // the last record id for which a slow partial filter has been evaluated
   for (bool first = true;;) {
     const struct index *i;
@@ -149,7 +149,7 @@ static bool build_file(struct operation *op, struct index_build *b, uint32_t fil
   }
 }
 
-static bool build_all(struct operation *op, struct index_build *b, struct error *err) {
+[[nodiscard]] static bool build_all(struct operation *op, struct index_build *b, struct error *err) {
   const struct index *i;
   struct collection *c = build_target(b, &i);
   if (!c) return error_set(err, ERR_IndexBuildAborted, "Index build aborted: the index or its collection was dropped");
@@ -178,7 +178,7 @@ static void note_refusal(struct arena *a, const struct index_build *b, struct wr
   (void)done_add(b->node, a, w, key, reply, &ignored);
 }
 
-static bool tell_why_gone(struct arena *a, const struct index_build *b, struct error *err) {
+[[nodiscard]] static bool tell_why_gone(struct arena *a, const struct index_build *b, struct error *err) {
   bson_t *asked = arena_bson(a), *reply = arena_bson(a);
   uint8_t key[16];
   refusal_key(&b->key, key);
@@ -194,7 +194,8 @@ static bool is_complete(const struct collection *c, const struct index *i) {
 }
 
 // Writes the build's last entry. It marks the index as ready if `refusal` is NULL, and removes the index otherwise.
-static bool conclude(struct operation *op, struct index_build *b, const struct error *refusal, struct error *err) {
+[[nodiscard]] static bool conclude(struct operation *op, struct index_build *b, const struct error *refusal,
+                                   struct error *err) {
   bool ready = !refusal;
   struct write *w = write_begin(op, b->node->repl);
   const struct index *i;
@@ -230,7 +231,7 @@ static bool refused_by_documents(int32_t code) {
 }
 
 // Returns whether the index is ready or gone. Sets *err if it is not ready.
-static bool attempt_build(struct operation *op, struct index_build *b, struct error *err) {
+[[nodiscard]] static bool attempt_build(struct operation *op, struct index_build *b, struct error *err) {
   struct error ignored;
   do {
     b->incomplete = false;

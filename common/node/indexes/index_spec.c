@@ -30,7 +30,7 @@ const char *index_name_of(struct arena *a, const bson_t *key) {
   return name;
 }
 
-static bool check_path(const char *path, struct error *err) {
+[[nodiscard]] static bool check_path(const char *path, struct error *err) {
   if (!path[0]) return error_set(err, ERR_CannotCreateIndex, "Index keys cannot be an empty field.");
   size_t length = strlen(path);
   if (!strcmp(path, "$**")) return true;
@@ -49,14 +49,14 @@ static bool check_path(const char *path, struct error *err) {
   return true;
 }
 
-static bool check_word(const char *word, struct error *err) {
+[[nodiscard]] static bool check_word(const char *word, struct error *err) {
   if (*word && index_type_named(word)) return true;
   if (string_in_list(word, refused_kinds))
     return error_set(err, ERR_CannotCreateIndex, "indexes of type '%s' are not supported", word);
   return error_set(err, ERR_CannotCreateIndex, "Unknown index plugin '%s'", word);
 }
 
-static bool check_key(const bson_t *key, bool *hashed, struct error *err) {
+[[nodiscard]] static bool check_key(const bson_t *key, bool *hashed, struct error *err) {
   const char *plugin = NULL;
   uint32_t fields = 0;
   *hashed = false;
@@ -153,7 +153,8 @@ static bool has_type(const bson_iter_t *it, enum value_kind type) {
   }
 }
 
-static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind type, bson_t *out, struct error *err) {
+[[nodiscard]] static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind type, bson_t *out,
+                                      struct error *err) {
   const char *name = bson_iter_key(it);
   if (type == FLAG) {
     bson_iter_t copy = *it;
@@ -177,8 +178,8 @@ static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind 
   return true;
 }
 
-static bool take_option(struct arena *a, const struct index_type *type, const bson_iter_t *it, bson_t *out,
-                        struct error *err) {
+[[nodiscard]] static bool take_option(struct arena *a, const struct index_type *type, const bson_iter_t *it,
+                                      bson_t *out, struct error *err) {
   const char *name = bson_iter_key(it);
   const struct index_option *o = find_index_option(name);
   if (!o) {
@@ -199,7 +200,7 @@ static bool take_option(struct arena *a, const struct index_type *type, const bs
 }
 
 // Reads the index version, which must be 1 or 2. Both versions are stored in the same way.
-static bool read_version(struct arena *a, const bson_t *spec, int32_t *out, struct error *err) {
+[[nodiscard]] static bool read_version(struct arena *a, const bson_t *spec, int32_t *out, struct error *err) {
   bson_value_t v;
   int64_t n = 2;
   *out = 2;
@@ -216,8 +217,8 @@ static bool read_version(struct arena *a, const bson_t *spec, int32_t *out, stru
 
 // Checks that a specification of the _id index asks for no other options, because that index already exists. No other
 // index may have the name "_id_".
-static bool check_id_index(struct arena *a, const bson_t *spec, const bson_t *key, const char *name,
-                           struct error *err) {
+[[nodiscard]] static bool check_id_index(struct arena *a, const bson_t *spec, const bson_t *key, const char *name,
+                                         struct error *err) {
   bson_iter_t it;
   bool alone = bson_count_keys(key) == 1 && bson_iter_init_find(&it, key, "_id") && iter_is_number(&it);
   int64_t direction = alone ? iter_i64(&it) : 0;
@@ -239,7 +240,8 @@ static bool check_id_index(struct arena *a, const bson_t *spec, const bson_t *ke
 
 // Appends expireAfterSeconds as the last field, converted to an integer. As in MongoDB, the error messages quote the
 // specification.
-static bool take_expiry(struct arena *a, const bson_t *spec, const bson_t *key, bson_t *out, struct error *err) {
+[[nodiscard]] static bool take_expiry(struct arena *a, const bson_t *spec, const bson_t *key, bson_t *out,
+                                      struct error *err) {
   bson_value_t v;
   int32_t seconds;
   if (!doc_value(spec, "expireAfterSeconds", &v)) return true;
@@ -255,7 +257,7 @@ static bool take_expiry(struct arena *a, const bson_t *spec, const bson_t *key, 
   return true;
 }
 
-static bool take_storage_engine(const bson_t *spec, bson_t *out, struct error *err) {
+[[nodiscard]] static bool take_storage_engine(const bson_t *spec, bson_t *out, struct error *err) {
   bson_t engines;
   if (doc_doc(spec, "storageEngine", &engines) && bson_empty(&engines))
     return error_set(err, ERR_CannotCreateIndex, "The option 'storageEngine' cannot be empty");

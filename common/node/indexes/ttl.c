@@ -148,7 +148,7 @@ static void next_deletes(struct expiry *e, struct bson_array *deletes, bool *mor
   scan_save(e->scan);
 }
 
-static bool delete_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool delete_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct expiry *e = ctx;
   bson_t *cmd = arena_bson(op->arena), *reply = arena_bson(op->arena);
   struct bson_array deletes = {.bson = arena_bson(op->arena)};
@@ -174,7 +174,8 @@ static bool delete_batch(struct operation *op, void *ctx, bool *more, struct err
   return op_yield(op, err);
 }
 
-static bool expire_index(struct operation *op, struct ttl_monitor *m, const struct ttl_index *t, struct error *err) {
+[[nodiscard]] static bool expire_index(struct operation *op, struct ttl_monitor *m, const struct ttl_index *t,
+                                       struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   const struct index *i;
   struct collection *c = find_index(m, t, &i);

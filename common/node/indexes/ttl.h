@@ -20,12 +20,12 @@ void ttl_monitor_free(struct ttl_monitor *m);        // NULL is allowed
 void ttl_monitor_start(struct ttl_monitor *m);       // Starts a background fiber, which node_stop() ends.
 
 // Runs the command _shardletExpire: one pass, also if ttlMonitorEnabled is off. Replies with the count `deleted`.
-bool ttl_run_expire(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool ttl_run_expire(struct request *r, bson_t *reply, struct error *err);
 
 void ttl_monitor_status(const struct ttl_monitor *m, bson_t *metrics); // serverStatus.metrics.ttl
 
 // Converts an index's expireAfterSeconds to the stored value. Fails with InvalidOptions if it is not a number or is
 // negative. A value above INT32_MAX is reduced to that limit if `clamp` is set, and rejected otherwise.
-bool ttl_seconds(const bson_value_t *v, bool clamp, int32_t *out, struct error *err);
+[[nodiscard]] bool ttl_seconds(const bson_value_t *v, bool clamp, int32_t *out, struct error *err);
 
 #endif

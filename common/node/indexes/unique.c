@@ -173,8 +173,8 @@ static bool find_unwritten_owner(struct batch *b, struct collection *c, const st
 // Sets *taken if a document other than `rid` has the key, whose lock the caller holds. The caller reports the
 // duplicate. Returns STEP_FAILED with WriteConflict if another write has changed the key since the transaction's
 // snapshot.
-static enum step find_owner(struct batch *b, struct collection *c, const struct index *i, struct key key, int64_t rid,
-                            bool *taken, struct error *err) {
+[[nodiscard]] static enum step find_owner(struct batch *b, struct collection *c, const struct index *i, struct key key,
+                                          int64_t rid, bool *taken, struct error *err) {
   struct view *v = b->access->view;
   uint32_t file;
   int64_t applied, seen;
@@ -201,16 +201,16 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
 
 // A delete does not lock the _id that it frees. If a prepared transaction changes the document that has the _id, that
 // document's lock is awaited instead.
-static enum step await_prepared_owner(struct batch *b, struct collection *c, const bson_value_t *id,
-                                      struct error *err) {
+[[nodiscard]] static enum step await_prepared_owner(struct batch *b, struct collection *c, const bson_value_t *id,
+                                                    struct error *err) {
   int64_t rid;
   if (!store_find_id(c, b->scratch, id, NULL, &rid, NULL) || !prepared_changes_document(b->n, c, rid)) return STEP_DONE;
   return batch_lock_document(b, c, rid, err);
 }
 
 // Locks and checks the _id. Only an insert needs this, because an _id never changes.
-static enum step check_id(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after,
-                          struct error *err) {
+[[nodiscard]] static enum step check_id(struct batch *b, struct collection *c, const bson_t *before,
+                                        const bson_t *after, struct error *err) {
   bson_value_t id;
   if (before || !after || !document_id(after, &id)) return STEP_DONE;
   if (!collation_check_available(c->indexes[0]->form->collation, err)) return STEP_FAILED;
@@ -238,7 +238,8 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
 
 // Returns true if the index accepts the new version, or if it would not accept the old one either. A document that was
 // stored before indexes checked their documents thus remains updatable.
-static bool is_taken(const struct index *i, const bson_t *before, const bson_t *after, struct error *err) {
+[[nodiscard]] static bool is_taken(const struct index *i, const bson_t *before, const bson_t *after,
+                                   struct error *err) {
   return index_form_takes(i->form, after, err) || (before && !index_form_takes(i->form, before, NULL));
 }
 
@@ -275,8 +276,8 @@ bool unique_check_takes_long(const struct collection *c, const bson_t *after) {
   return false;
 }
 
-static enum step take(struct batch *b, const struct index *i, const bson_t *before, const bson_t *after,
-                      struct error *err) {
+[[nodiscard]] static enum step take(struct batch *b, const struct index *i, const bson_t *before, const bson_t *after,
+                                    struct error *err) {
   for (const struct taking *t = b->document.takings; t; t = t->next) {
     if (!doc_equal_bytes(t->spec, i->spec)) continue;
     if (t->taken) return STEP_DONE;
@@ -311,8 +312,8 @@ static void run_view_work(struct operation *op, void *view) {
 }
 
 // Returns STEP_LONG if check_index() would need the verdict of a slow partial filter.
-static enum step await_verdicts(struct batch *b, const struct collection *c, const struct index *i,
-                                const bson_t *before, const bson_t *after, struct error *err) {
+[[nodiscard]] static enum step await_verdicts(struct batch *b, const struct collection *c, const struct index *i,
+                                              const bson_t *before, const bson_t *after, struct error *err) {
   const struct regex_filter *filter = i->form->regex_filter;
   bool unique = i->unique || i->prepare_unique;
   struct filter_job *job = after ? filter_job_new(b->scratch, filter, after, FILTER_LIMITED) : NULL;
@@ -327,14 +328,15 @@ static enum step await_verdicts(struct batch *b, const struct collection *c, con
 enum { KEYS_PER_CHECK = 4096 };
 
 // Reports key number `k` of a loop. Fails if a long loop has been killed or has exceeded its time limit. May pause.
-static bool continues(struct batch *b, size_t k, struct error *err) {
+[[nodiscard]] static bool continues(struct batch *b, size_t k, struct error *err) {
   breath_tick();
   return (k + 1) % KEYS_PER_CHECK || op_check(b->op, err);
 }
 
 // Locks and checks the change's keys in one index. The keys are allocated from `a`.
-static enum step check_index(struct batch *b, struct arena *a, struct collection *c, const struct index *i,
-                             const bson_t *before, const bson_t *after, int64_t rid, struct error *err) {
+[[nodiscard]] static enum step check_index(struct batch *b, struct arena *a, struct collection *c,
+                                           const struct index *i, const bson_t *before, const bson_t *after,
+                                           int64_t rid, struct error *err) {
   struct index_keys old = {0}, new;
   if (before && after && index_form_untouched(i->form, before, after)) return STEP_DONE;
   if (!index_keys_in(i, a, after, &new, err)) return STEP_FAILED;

@@ -24,10 +24,10 @@ struct judge {
 // call this function again. It never pauses if `op` is NULL.
 // The query's budget stays in its pausing mode, so the caller must call work_rests(). If a document keeps changing, the
 // result for the copy counts, and *doc is set to that copy.
-enum exec_status judge_document(struct judge *j, const struct operation *op, int64_t rid, const bson_t **doc,
-                                struct error *err);
+[[nodiscard]] enum exec_status judge_document(struct judge *j, const struct operation *op, int64_t rid,
+                                              const bson_t **doc, struct error *err);
 bool judge_has_work(const struct judge *j);
 // Tests the copy. The query's budget must allow yields.
-bool judge_work(struct operation *op, struct judge *j, struct error *err);
+[[nodiscard]] bool judge_work(struct operation *op, struct judge *j, struct error *err);
 
 #endif

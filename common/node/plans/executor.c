@@ -201,8 +201,8 @@ static bool slice_is_over(struct executor *e, const struct operation *op) {
   return reads_clock && op_yield_due(op);
 }
 
-static enum exec_status next_from_scan(struct executor *e, const struct operation *op, struct exec_row *row,
-                                       struct error *err) {
+[[nodiscard]] static enum exec_status next_from_scan(struct executor *e, const struct operation *op,
+                                                     struct exec_row *row, struct error *err) {
   while (has_more(e)) {
     // Resuming can use up a whole time slice, so a scan that paused again at once would never advance.
     if (op && !e->resumed && e->run->rows && !e->run->held && slice_is_over(e, op)) return EXEC_PAUSE;
@@ -220,7 +220,7 @@ static void begin_sort(struct executor *e) {
   sorter_spill_to(e->sorter, &e->run->counters.sort);
 }
 
-static bool add_to_sort(struct executor *e, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool add_to_sort(struct executor *e, const bson_t *doc, struct error *err) {
   if (sort_by_metadata(e->x.query->sort))
     match_tell(e->x.query->match, e->x.scratch, doc, e->x.query->options.metadata);
   if (e->x.query->sort_keeps) {
@@ -232,16 +232,16 @@ static bool add_to_sort(struct executor *e, const bson_t *doc, struct error *err
   return sorter_add(e->sorter, doc, err);
 }
 
-static enum exec_status give_up_picks(struct executor *e, const struct operation *op, struct exec_row *row,
-                                      struct error *err) {
+[[nodiscard]] static enum exec_status give_up_picks(struct executor *e, const struct operation *op,
+                                                    struct exec_row *row, struct error *err) {
   e->plan->keys.picks = false;
   if (e->trial) e->trial->taken = e->trial->winner->n_kept;
   begin_sort(e);
   return plan_run_anew(e->run, e->plan, err) ? next_from_scan(e, op, row, err) : EXEC_ERROR;
 }
 
-static enum exec_status next_picked(struct executor *e, const struct operation *op, struct exec_row *row,
-                                    struct error *err) {
+[[nodiscard]] static enum exec_status next_picked(struct executor *e, const struct operation *op, struct exec_row *row,
+                                                  struct error *err) {
   enum exec_status status;
   if (!e->picks) e->picks = picks_new(e->x.arena, e->x.query);
   while (!e->picked) {
@@ -261,8 +261,8 @@ static enum exec_status next_picked(struct executor *e, const struct operation *
 }
 
 // Returns the matching documents by descending text score, until no other document can be among the first of the sort.
-static enum exec_status next_ranked(struct executor *e, const struct operation *op, struct exec_row *row,
-                                    struct error *err) {
+[[nodiscard]] static enum exec_status next_ranked(struct executor *e, const struct operation *op, struct exec_row *row,
+                                                  struct error *err) {
   for (;;) {
     enum exec_status status = e->run->held ? next_from_scan(e, op, row, err) : EXEC_END;
     if (status != EXEC_END) return status;
@@ -273,14 +273,14 @@ static enum exec_status next_ranked(struct executor *e, const struct operation *
   }
 }
 
-static enum exec_status next_to_sort(struct executor *e, const struct operation *op, struct exec_row *row,
-                                     struct error *err) {
+[[nodiscard]] static enum exec_status next_to_sort(struct executor *e, const struct operation *op, struct exec_row *row,
+                                                   struct error *err) {
   if (e->ranking) return next_ranked(e, op, row, err);
   return (e->plan->keys.picks ? next_picked : next_from_scan)(e, op, row, err);
 }
 
-static enum exec_status next_sorted(struct executor *e, const struct operation *op, struct exec_row *row,
-                                    struct error *err) {
+[[nodiscard]] static enum exec_status next_sorted(struct executor *e, const struct operation *op, struct exec_row *row,
+                                                  struct error *err) {
   if (!e->sorter) {
     begin_sort(e);
     if (e->sort_limit && !e->trial) e->ranking = text_ranking_open(e->run);
@@ -307,8 +307,8 @@ static enum exec_status next_sorted(struct executor *e, const struct operation *
   return row->doc ? EXEC_ROW : EXEC_END;
 }
 
-static enum exec_status next_near(struct executor *e, const struct operation *op, struct exec_row *row,
-                                  struct error *err) {
+[[nodiscard]] static enum exec_status next_near(struct executor *e, const struct operation *op, struct exec_row *row,
+                                                struct error *err) {
   for (;;) {
     *row = (struct exec_row){.doc = near_rows_take(e->near)};
     if (row->doc) return EXEC_ROW;
@@ -344,7 +344,7 @@ static void tell_effort(struct executor *e, struct effort *effort) {
 }
 
 // Checks that a read can continue after other operations have run.
-static bool resume(struct executor *e, struct error *err) {
+[[nodiscard]] static bool resume(struct executor *e, struct error *err) {
   const struct collection *c = e->x.collection;
   e->saved = false;
   e->resumed = true;

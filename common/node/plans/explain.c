@@ -141,7 +141,7 @@ static bool is_sharded(const struct reading *r) {
 
 // --- the explained commands ---
 
-static bool explain_find(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_find(struct explaining *x, struct error *err) {
   struct find *f;
   if (!find_open(x->r, x->arena, x->command, x->ns, &f, err)) return false;
   x->reading = find_reading(f);
@@ -157,7 +157,7 @@ static bool explain_find(struct explaining *x, struct error *err) {
   return true;
 }
 
-static bool run_rows(struct explaining *x, int64_t *rows, struct error *err) {
+[[nodiscard]] static bool run_rows(struct explaining *x, int64_t *rows, struct error *err) {
   *rows = 0;
   while (x->execute) {
     const bson_t *doc;
@@ -168,7 +168,7 @@ static bool run_rows(struct explaining *x, int64_t *rows, struct error *err) {
   return true;
 }
 
-static bool explain_count(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_count(struct explaining *x, struct error *err) {
   x->reading = arena_zalloc(x->arena, sizeof *x->reading);
   if (!count_open(x->r, x->arena, x->command, x->ns, x->reading, err)) return false;
   const struct query *q = &x->reading->query;
@@ -181,7 +181,7 @@ static bool explain_count(struct explaining *x, struct error *err) {
   return !x->execute || count_rows(x->r->op, x->reading, &x->tree.counted, err);
 }
 
-static bool explain_distinct(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_distinct(struct explaining *x, struct error *err) {
   const char *key;
   x->reading = arena_zalloc(x->arena, sizeof *x->reading);
   if (!distinct_open(x->r, x->arena, x->command, x->ns, x->reading, &key, err)) return false;
@@ -196,7 +196,8 @@ static bool explain_distinct(struct explaining *x, struct error *err) {
 }
 
 // Reads the statement of an update or delete command, which must have exactly one.
-static bool only_statement(struct explaining *x, const char *field, const bson_t **out, struct error *err) {
+[[nodiscard]] static bool only_statement(struct explaining *x, const char *field, const bson_t **out,
+                                         struct error *err) {
   const bson_t *list;
   if (!optional_doc(x->arena, x->command, field, true, &list, err)) return false;
   if (!list || bson_count_keys(list) != 1)
@@ -207,8 +208,8 @@ static bool only_statement(struct explaining *x, const char *field, const bson_t
   return true;
 }
 
-static bool open_write(struct explaining *x, const struct query *q, enum stage_kind root, bool multi,
-                       struct error *err) {
+[[nodiscard]] static bool open_write(struct explaining *x, const struct query *q, enum stage_kind root, bool multi,
+                                     struct error *err) {
   x->reading = arena_zalloc(x->arena, sizeof *x->reading);
   x->reading->query = *q;
   x->reading->query.limit = !multi;
@@ -227,7 +228,7 @@ static void save_reading(void *reading) {
 }
 
 // Counts what an update would do. Stops after the first document unless `multi`.
-static bool run_update(struct explaining *x, const struct update_statement *s, struct error *err) {
+[[nodiscard]] static bool run_update(struct explaining *x, const struct update_statement *s, struct error *err) {
   struct arena *scratch = arena_child(x->arena);
   while (x->execute && (s->multi || !x->tree.would_match)) {
     const bson_t *doc, *after;
@@ -247,7 +248,7 @@ static bool run_update(struct explaining *x, const struct update_statement *s, s
   return true;
 }
 
-static bool run_delete(struct explaining *x, bool multi, struct error *err) {
+[[nodiscard]] static bool run_delete(struct explaining *x, bool multi, struct error *err) {
   while (x->execute && (multi || !x->tree.would_match)) {
     const bson_t *doc;
     if (!reading_next(x->r->op, x->reading, &doc, err)) return false;
@@ -257,14 +258,14 @@ static bool run_delete(struct explaining *x, bool multi, struct error *err) {
   return true;
 }
 
-static bool explain_update(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_update(struct explaining *x, struct error *err) {
   const bson_t *spec;
   struct update_statement s;
   return only_statement(x, "updates", &spec, err) && update_statement_parse(x->r, x->arena, spec, &s, err) &&
          open_write(x, &s.query, STAGE_UPDATE, s.multi, err) && run_update(x, &s, err);
 }
 
-static bool explain_delete(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_delete(struct explaining *x, struct error *err) {
   const bson_t *spec;
   struct delete_statement s;
   return only_statement(x, "deletes", &spec, err) && delete_statement_parse(x->r, x->arena, spec, &s, err) &&
@@ -287,7 +288,7 @@ static const bson_t *as_statement(struct arena *a, const bson_t *command) {
   return statement;
 }
 
-static bool run_modify(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool run_modify(struct explaining *x, struct error *err) {
   struct update_statement s;
   struct query q;
   if (doc_bool(x->command, "remove", false)) {
@@ -299,7 +300,7 @@ static bool run_modify(struct explaining *x, struct error *err) {
          open_write(x, &s.query, STAGE_UPDATE, false, err) && run_update(x, &s, err);
 }
 
-static bool explain_find_and_modify(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_find_and_modify(struct explaining *x, struct error *err) {
   if (!run_modify(x, err)) return false;
   x->tree.returned = x->tree.would_match || (x->tree.would_upsert && doc_bool(x->command, "new", false));
   return true;
@@ -327,7 +328,7 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
   bson_array_end(x->reply, &stages);
 }
 
-static bool explain_aggregate(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_aggregate(struct explaining *x, struct error *err) {
   struct aggregation *g;
   bson_t stages;
   bson_value_t stream;
@@ -405,7 +406,7 @@ static void take_inner_version(struct request *r, const bson_t *command) {
 
 // Moves an error of the query's execution into the explanation. Returns false for errors that end the command: those
 // before a plan exists, interruptions, and those after which a router or a driver retries.
-static bool explain_failure(struct explaining *x, struct error *err) {
+[[nodiscard]] static bool explain_failure(struct explaining *x, struct error *err) {
   int32_t code = err->code;
   bool interrupted = code == ERR_Interrupted || code == ERR_MaxTimeMSExpired || code == ERR_QueryPlanKilled;
   if (!x->tree.n || interrupted || error_is_stale(code) || error_is_retriable(code)) return false;
@@ -414,7 +415,7 @@ static bool explain_failure(struct explaining *x, struct error *err) {
   return true;
 }
 
-static bool run_family(struct explaining *x, const bson_iter_t *first, struct error *err) {
+[[nodiscard]] static bool run_family(struct explaining *x, const bson_iter_t *first, struct error *err) {
   const char *name = bson_iter_key(first);
   if (!strcmp(name, "aggregate")) {
     x->ns = aggregate_namespace(x->r, first, x->arena, err);

@@ -15,7 +15,7 @@ bool near_rows_ring(struct near_rows *n, struct key_range **ranges, size_t *n_ra
 void near_rows_ring_done(struct near_rows *n);
 // Takes a document of a ring's scan, unless its distance is out of range. Fails with
 // QueryExceededMemoryLimitNoDiskUseAllowed.
-bool near_rows_add(struct near_rows *n, const bson_t *doc, int64_t rid, struct error *err);
+[[nodiscard]] bool near_rows_add(struct near_rows *n, const bson_t *doc, int64_t rid, struct error *err);
 // Returns the nearest document, which is valid until the next call. Returns NULL if a later ring may have a nearer one.
 const bson_t *near_rows_take(struct near_rows *n);
 

@@ -79,6 +79,7 @@ size_t plan_field(const struct plan *p, const char *path);
 // Records the plan for the log of slow commands.
 void plan_note(struct request *r, const struct plan *p);
 // Builds the scan specification for a plan. Fails with QueryPlanKilled if the index has been dropped.
-bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err);
+[[nodiscard]] bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out,
+                             struct error *err);
 
 #endif

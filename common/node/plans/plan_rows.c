@@ -49,8 +49,8 @@ static void close_branch(struct plan_rows *r, size_t i) {
   *b = (struct branch){.plan = b->plan, .past_keys = r->counters[i].keys, .past_seeks = r->counters[i].seeks};
 }
 
-static bool open_branch(struct plan_rows *r, struct collection *c, struct branch *b, const struct key_range *ranges,
-                        size_t n, struct error *err) {
+[[nodiscard]] static bool open_branch(struct plan_rows *r, struct collection *c, struct branch *b,
+                                      const struct key_range *ranges, size_t n, struct error *err) {
   struct scan_spec spec;
   if (!plan_scan(c, b->plan, &spec, err)) return false;
   spec.ranges = ranges;
@@ -99,7 +99,7 @@ bool plan_rows_restart(struct plan_rows *r, const struct key_range *ranges, size
   return !c || !n || open_branch(r, c, r->branches, ranges, n, err);
 }
 
-static enum rows_step step(struct plan_rows *r, struct plan_row *row, struct error *err) {
+[[nodiscard]] static enum rows_step step(struct plan_rows *r, struct plan_row *row, struct error *err) {
   const struct branch *b = &r->branches[r->at];
   struct scan_counters *c = &r->counters[r->at];
   err->code = 0;
@@ -132,7 +132,7 @@ static void keep_head(struct plan_rows *r, const struct plan_row *row) {
 }
 
 // invariant: each branch up to `begun` has ended or has a head, except for the branch that is being read.
-static enum rows_step next_merged(struct plan_rows *r, struct plan_row *row, struct error *err) {
+[[nodiscard]] static enum rows_step next_merged(struct plan_rows *r, struct plan_row *row, struct error *err) {
   enum rows_step got = step(r, row, err);
   if (got == ROWS_ERROR || got == ROWS_AGAIN) return got;
   if (got == ROWS_ROW) keep_head(r, row);

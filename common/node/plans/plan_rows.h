@@ -26,12 +26,13 @@ struct plan_rows;
 
 // Opens the scans, which end when `a` is freed. The caller must hold `c` and keep `p` alive while it reads rows. If `v`
 // is NULL, the scans read the current data. `fields` is as in scan_spec.
-struct plan_rows *plan_rows_open(struct arena *a, struct collection *c, struct view *v, const struct plan *p,
-                                 const bson_t *sort, const struct field_subset *fields, struct error *err);
+[[nodiscard]] struct plan_rows *plan_rows_open(struct arena *a, struct collection *c, struct view *v,
+                                               const struct plan *p, const bson_t *sort,
+                                               const struct field_subset *fields, struct error *err);
 // Restarts a plan without branches on the given ranges, and keeps its counters. A plan that is ordered by distance has
 // no scan before this call.
-bool plan_rows_restart(struct plan_rows *r, const struct key_range *ranges, size_t n, struct error *err);
-enum rows_step plan_rows_next(struct plan_rows *r, struct plan_row *row, struct error *err);
+[[nodiscard]] bool plan_rows_restart(struct plan_rows *r, const struct key_range *ranges, size_t n, struct error *err);
+[[nodiscard]] enum rows_step plan_rows_next(struct plan_rows *r, struct plan_row *row, struct error *err);
 // Works like scan_next_in_file(). The plan must be a collection scan without a view.
 const bson_t *plan_rows_next_in_file(struct plan_rows *r, uint32_t *file, int64_t *rid);
 // Returns the document of the last row, or NULL if it is gone. It is valid until the next call, and no longer than `a`.
@@ -42,9 +43,9 @@ const bson_t *document_again(struct arena *a, const struct collection *c, struct
 void plan_rows_skip(struct plan_rows *r, struct arena *a, struct key prefix);
 // Returns the scan of a plan without branches, or NULL if the plan reads a view.
 struct scan *plan_rows_scan(const struct plan_rows *r);
-bool plan_rows_tail(struct plan_rows *r, struct error *err); // scan_tail()
+[[nodiscard]] bool plan_rows_tail(struct plan_rows *r, struct error *err); // scan_tail()
 // Checks that a saved scan of a capped collection was not overtaken (scan_keeps_position()).
-bool plan_rows_keep_position(const struct plan_rows *r, struct error *err);
+[[nodiscard]] bool plan_rows_keep_position(const struct plan_rows *r, struct error *err);
 void plan_rows_save(struct plan_rows *r);
 void plan_rows_close(struct plan_rows *r);
 // Returns the counters of each branch, or a single set if the plan has no branches.

@@ -120,8 +120,8 @@ static enum exec_status accept_match(struct plan_run *r, const struct exec_row *
   return EXEC_ROW;
 }
 
-static enum exec_status accept_document(struct plan_run *r, const struct operation *op, struct exec_row *row,
-                                        bool owned, struct error *err) {
+[[nodiscard]] static enum exec_status accept_document(struct plan_run *r, const struct operation *op,
+                                                      struct exec_row *row, bool owned, struct error *err) {
   enum exec_status status = judge_document(&r->x->judge, op, row->rid, &row->doc, err);
   if (status == EXEC_PAUSE) hold(r, row);
   // A script can use Math.random(), so another branch must not test the document again.
@@ -130,16 +130,16 @@ static enum exec_status accept_document(struct plan_run *r, const struct operati
   return status == EXEC_ROW ? accept_match(r, row, owned) : status;
 }
 
-static enum exec_status accept_held(struct plan_run *r, const struct operation *op, struct exec_row *row,
-                                    struct error *err) {
+[[nodiscard]] static enum exec_status accept_held(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                                  struct error *err) {
   r->held = false;
   *row = r->held_row;
   row->doc = document_again(r->x->scratch, r->x->collection, r->x->view, &row->file, row->rid);
   return row->doc ? accept_document(r, op, row, false, err) : EXEC_END;
 }
 
-static enum exec_status lookup_id(struct plan_run *r, const struct operation *op, struct exec_row *row,
-                                  struct error *err) {
+[[nodiscard]] static enum exec_status lookup_id(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                                struct error *err) {
   const struct run_context *x = r->x;
   const bson_value_t *id = &r->plan->bounds.fields[0].intervals[0].low;
   r->done = true;
@@ -151,8 +151,8 @@ static enum exec_status lookup_id(struct plan_run *r, const struct operation *op
   return accept_document(r, op, row, false, err);
 }
 
-static enum exec_status accept_drawn(struct plan_run *r, const struct operation *op, struct exec_row *row,
-                                     struct error *err) {
+[[nodiscard]] static enum exec_status accept_drawn(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                                   struct error *err) {
   if (id_set_has(&r->given, row->rid)) return EXEC_END;
   row->doc = document_again(r->x->scratch, r->x->collection, NULL, &row->file, row->rid);
   if (!row->doc) return EXEC_END;
@@ -225,8 +225,9 @@ static const bson_t *stand_in(const struct plan_run *r, const struct plan_row *a
 }
 
 // Tests a row. The checks that need only the key come first, because they can avoid reading the document.
-static enum exec_status accept_row(struct plan_run *r, const struct operation *op, const struct plan_row *at,
-                                   bool owned, struct exec_row *row, struct error *err) {
+[[nodiscard]] static enum exec_status accept_row(struct plan_run *r, const struct operation *op,
+                                                 const struct plan_row *at, bool owned, struct exec_row *row,
+                                                 struct error *err) {
   const struct access *x = r->x->access;
   bool trusted = plan_trusts(at->plan, &at->at);
   r->leaps = trusted && is_repeated(r, at->at.key);
@@ -274,8 +275,8 @@ static bool is_long_scan(const struct plan_run *r) {
 }
 
 // Continues a long scan until a row matches, or until it has examined *rows_left rows. The shard must own all documents.
-static enum exec_status scan_further(struct plan_run *r, const struct operation *op, int *rows_left,
-                                     struct exec_row *row, struct error *err) {
+[[nodiscard]] static enum exec_status scan_further(struct plan_run *r, const struct operation *op, int *rows_left,
+                                                   struct exec_row *row, struct error *err) {
   enum { ROW_BYTES = 2048 }; // a larger document counts as several rows
   while (*rows_left > 0 && !step_ticks) {
     row->doc = plan_rows_next_in_file(r->rows, &row->file, &row->rid);

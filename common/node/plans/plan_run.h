@@ -58,23 +58,25 @@ struct plan_run {
   struct exec_counters counters;
 };
 
-bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err);
+[[nodiscard]] bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err);
 // Examines one row, or a few rows of a long collection scan. Returns EXEC_END if no row has passed, and sets r->done at
 // the end of the rows. Returns EXEC_PAUSE if a slow test of a document is pending (deferred_match.h).
-enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row, struct error *err);
+[[nodiscard]] enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                             struct error *err);
 // take() must copy the document, and it must not yield. It returns false if it wants no further document for now.
 struct row_sink {
   bool (*take)(void *ctx, const bson_t *doc);
   void *ctx;
 };
 // Examines a batch of rows if the plan is a long collection scan, and passes the matches to the sink.
-bool plan_run_read_ahead(struct plan_run *r, const struct operation *op, struct row_sink to, struct error *err);
+[[nodiscard]] bool plan_run_read_ahead(struct plan_run *r, const struct operation *op, struct row_sink to,
+                                       struct error *err);
 // Puts a returned row back, so that the next step reads and tests its current version.
 void plan_run_again(struct plan_run *r, const struct exec_row *row);
 // Makes the next step fetch and test a row that the caller has read from r->rows itself.
 void plan_run_fetch(struct plan_run *r, const struct exec_row *row);
 // Restarts a single index scan with the plan `p`, which differs from the current plan only in its use of keys.
-bool plan_run_anew(struct plan_run *r, const struct plan *p, struct error *err);
+[[nodiscard]] bool plan_run_anew(struct plan_run *r, const struct plan *p, struct error *err);
 void plan_run_counters(const struct plan_run *r, struct exec_counters *out);
 void plan_run_close(struct plan_run *r);
 

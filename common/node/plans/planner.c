@@ -32,8 +32,8 @@ const struct index *index_beside(const struct collection *c, const struct index 
   return NULL;
 }
 
-static bool hinted_index(struct arena *a, const struct collection *c, const struct query *q, const struct index **out,
-                         struct error *err) {
+[[nodiscard]] static bool hinted_index(struct arena *a, const struct collection *c, const struct query *q,
+                                       const struct index **out, struct error *err) {
   *out = q->hint_name ? collection_index(c, q->hint_name) : collection_index_by_key(c, q->hint_key);
   if (*out && (!(*out)->ready || (*out)->hidden)) *out = NULL;
   const struct index *beside = *out && !q->hint_name ? index_beside(c, *out) : NULL;
@@ -139,7 +139,7 @@ static void rank_indexes(const struct planning *g, bool tries, struct ranking *r
 static bool plan_alternatives(const struct planning *g, bool sorted, struct plan *out);
 
 // Leaves the ranking empty if the hint is a wildcard index that answers only the branches of an $or.
-static bool rank_hinted(const struct planning *g, bool tries, struct ranking *r, struct error *err) {
+[[nodiscard]] static bool rank_hinted(const struct planning *g, bool tries, struct ranking *r, struct error *err) {
   const struct query *q = g->query;
   const struct index *index;
   if (!hinted_index(g->arena, g->collection, q, &index, err)) return false;
@@ -196,8 +196,8 @@ static bool has_strings(const bson_t *end) {
 }
 
 // Replaces the plan's ranges with the query's min and max. The filter must then be tested on every document.
-static bool plan_ends(struct arena *a, const struct query *q, const struct index_form *f, struct plan *p,
-                      struct error *err) {
+[[nodiscard]] static bool plan_ends(struct arena *a, const struct query *q, const struct index_form *f, struct plan *p,
+                                    struct error *err) {
   bool other = !collation_same(q->options.collation, f->collation) && (has_strings(q->min) || has_strings(q->max));
   if (other || f->type == &wildcard_type || !doc_same_names(q->min ? q->min : q->max, p->index_key))
     return error_set(err, 51174, "The index chosen is not compatible with min/max");
@@ -218,7 +218,7 @@ static bool plan_ends(struct arena *a, const struct query *q, const struct index
 }
 
 // Tells $text which fields and languages the collection's text index has.
-static bool bind_text(const struct collection *c, const struct query *q, struct error *err) {
+[[nodiscard]] static bool bind_text(const struct collection *c, const struct query *q, struct error *err) {
   bool in_or;
   struct text_query *text = match_text(q->match, &in_or);
   if (!text) return true;
@@ -346,7 +346,7 @@ static size_t make_plans(const struct planning *g, const struct ranking *r, bool
   return n;
 }
 
-static bool check_query(const struct query *q, struct error *err) {
+[[nodiscard]] static bool check_query(const struct query *q, struct error *err) {
   if ((q->min || q->max) && !q->hint_name && !q->hint_key)
     return error_set(err, ERR_NoQueryExecutionPlans, "%s",
                      q->natural ? "min and max are incompatible with $natural"

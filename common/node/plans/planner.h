@@ -22,8 +22,8 @@
 // Chooses a plan, which lives in `a`. `x` is NULL for the member's internal reads, which get no rival plans. Fails with
 // BadValue if the hint names no index. Fails with NoQueryExecutionPlans, 51174 or 51175 if the query's min and max do
 // not fit the index, and with NoQueryExecutionPlans if $near has no geospatial index.
-bool plan_choose(struct arena *a, const struct collection *c, const struct query *q, const struct access *x,
-                 struct plan *out, struct error *err);
+[[nodiscard]] bool plan_choose(struct arena *a, const struct collection *c, const struct query *q,
+                               const struct access *x, struct plan *out, struct error *err);
 
 // Returns another index with the same key pattern, which differs in an option, or NULL. Does not yield.
 const struct index *index_beside(const struct collection *c, const struct index *index);

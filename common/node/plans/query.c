@@ -15,7 +15,7 @@
 
 // Sets *direction to 1 or -1 for {$natural: 1} or {$natural: -1}, and to 0 if `spec` has no $natural. `what` is "sort"
 // or "hint", for the error messages.
-static bool natural_direction(const bson_t *spec, const char *what, int *direction, struct error *err) {
+[[nodiscard]] static bool natural_direction(const bson_t *spec, const char *what, int *direction, struct error *err) {
   bson_iter_t it;
   *direction = 0;
   if (!doc_get(spec, "$natural", &it)) return true;
@@ -106,7 +106,7 @@ bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, s
   return out->match != NULL;
 }
 
-static bool parse_filter(struct operation *op, struct arena *a, struct query *q, struct error *err) {
+[[nodiscard]] static bool parse_filter(struct operation *op, struct arena *a, struct query *q, struct error *err) {
   q->options.let = random_seed_add(a, q->filter, q->options.let);
   // The parser may yield, because the command outlives the query.
   if (op) work_yields(op, q->options.budget, NULL, NULL);

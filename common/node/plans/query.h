@@ -42,21 +42,21 @@ const bson_t *query_inherit_from(struct arena *a, const struct collection *c, co
 
 // Reads `filter_field`, sort, hint, let, skip, limit and collation of `command`, which must live as long as the query
 // (a cursor's query is parsed from a copy of its command). May yield.
-bool query_parse(struct operation *op, struct arena *a, const bson_t *command, const char *filter_field,
-                 struct query *out, struct error *err);
+[[nodiscard]] bool query_parse(struct operation *op, struct arena *a, const bson_t *command, const char *filter_field,
+                               struct query *out, struct error *err);
 // Builds a query that has only a filter.
-bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, struct error *err);
+[[nodiscard]] bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, struct error *err);
 // Parses the {q, hint, collation} of an update or delete statement, with the `let` of its command. It may yield only if
 // the statement has more than QUERY_LARGE bytes.
 enum { QUERY_LARGE = 32 << 10 };
-bool query_parse_statement(struct operation *op, struct arena *a, const bson_t *statement, const bson_t *command,
-                           struct query *out, struct error *err);
+[[nodiscard]] bool query_parse_statement(struct operation *op, struct arena *a, const bson_t *statement,
+                                         const bson_t *command, struct query *out, struct error *err);
 // Checks that an upsert can build a document from the filter. Fails with QueryFeatureNotAllowed if it has $expr.
-bool query_may_upsert(const struct query *q, struct error *err);
+[[nodiscard]] bool query_may_upsert(const struct query *q, struct error *err);
 // Reads only sort and hint (of a statement whose filter is parsed elsewhere).
-bool query_parse_sort(struct arena *a, const bson_t *spec, struct query *out, struct error *err);
-bool query_parse_hint(struct arena *a, const bson_t *command, struct query *out, struct error *err);
+[[nodiscard]] bool query_parse_sort(struct arena *a, const bson_t *spec, struct query *out, struct error *err);
+[[nodiscard]] bool query_parse_hint(struct arena *a, const bson_t *command, struct query *out, struct error *err);
 // Reads min and max. Fails with error 51176 if they have different fields.
-bool query_parse_ends(struct arena *a, const bson_t *command, struct query *out, struct error *err);
+[[nodiscard]] bool query_parse_ends(struct arena *a, const bson_t *command, struct query *out, struct error *err);
 
 #endif

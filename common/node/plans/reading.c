@@ -14,7 +14,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared_wait.h"
 
-static bool choose(struct operation *op, struct executor *e, struct error *err) {
+[[nodiscard]] static bool choose(struct operation *op, struct executor *e, struct error *err) {
   enum exec_status status;
   while ((status = executor_choose(e, op, err)) == EXEC_PAUSE) {
     if (!executor_pause(op, e, err)) return false;
@@ -25,7 +25,7 @@ static bool choose(struct operation *op, struct executor *e, struct error *err) 
 
 // Checks the versions and waits for prepared transactions. The time of a view is known only after the version check.
 // Such a read can wait afterwards, because view_covers() detects every change of the catalog since that time.
-static bool enter(struct request *r, struct arena *a, struct reading *x, struct error *err) {
+[[nodiscard]] static bool enter(struct request *r, struct arena *a, struct reading *x, struct error *err) {
   bool has_view = r->transaction || r->read_level == LEVEL_SNAPSHOT;
   if (!has_view && !prepared_await(r->op, x->node, x->ns, &x->query, prepared_horizon_of_read(r), err)) return false;
   if (!committed_read_await(r, x->ns, err) || !node_enter(r, a, x->ns, false, &x->access, err)) return false;
@@ -33,7 +33,7 @@ static bool enter(struct request *r, struct arena *a, struct reading *x, struct 
 }
 
 // The planner needs the keys of a snapshot's old versions. If they are many, the read computes them and plans again.
-static bool plan(struct request *r, struct arena *a, struct reading *x, struct error *err) {
+[[nodiscard]] static bool plan(struct request *r, struct arena *a, struct reading *x, struct error *err) {
   while (plan_choose(a, x->collection, &x->query, x->access, &x->plan, err)) {
     if (x->access->kind != ACCESS_SNAPSHOT || !view_has_work(x->access->view)) return true;
     if (!view_work(x->access->view, work_yielding(r->op), err)) return false;

@@ -8,6 +8,7 @@
 void table_scans_add_parameter(struct parameters *p);
 // Fails with NoQueryExecutionPlans if notablescan is on and the plan reads the whole collection. As in MongoDB, empty
 // filters, system collections and the databases admin, config and local are exempt.
-bool table_scan_check(const struct collection *c, const struct query *q, const struct plan *p, struct error *err);
+[[nodiscard]] bool table_scan_check(const struct collection *c, const struct query *q, const struct plan *p,
+                                    struct error *err);
 
 #endif

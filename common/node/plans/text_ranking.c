@@ -98,7 +98,7 @@ static void add_key(struct text_ranking *t, const struct plan_row *row) {
   t->list[*slot - 1].score += score_of_key(t, row->at.key);
 }
 
-static enum rows_step read_keys(struct text_ranking *t, struct error *err) {
+[[nodiscard]] static enum rows_step read_keys(struct text_ranking *t, struct error *err) {
   struct plan_run *r = t->run;
   for (int i = 0; i < STEP_ROWS && !r->done; i++) {
     struct plan_row row;

@@ -16,6 +16,6 @@ struct text_ranking;
 struct text_ranking *text_ranking_open(struct plan_run *r);
 // Does a few microseconds of work. Returns ROWS_ROW if the next plan_run_step() has a document to fetch, and ROWS_END if
 // `sorter` would drop all remaining documents.
-enum rows_step text_ranking_step(struct text_ranking *t, const struct sorter *sorter, struct error *err);
+[[nodiscard]] enum rows_step text_ranking_step(struct text_ranking *t, const struct sorter *sorter, struct error *err);
 
 #endif

@@ -33,10 +33,10 @@ struct trial {
 };
 
 // Starts a trial of a plan and its rivals. The trial lives in the context's arena.
-struct trial *trial_open(struct run_context *x, const struct plan *p, struct error *err);
+[[nodiscard]] struct trial *trial_open(struct run_context *x, const struct plan *p, struct error *err);
 // Runs the trial. Returns EXEC_END when a candidate has won and the others are closed. It returns EXEC_PAUSE instead of
 // yielding.
-enum exec_status trial_run(struct trial *t, const struct operation *op, struct error *err);
+[[nodiscard]] enum exec_status trial_run(struct trial *t, const struct operation *op, struct error *err);
 // Returns the next row that the winner produced during the trial. If it returns false, the caller must advance the
 // winner's run by a step and call it again.
 bool trial_take(struct trial *t, struct exec_row *row);

@@ -6,6 +6,7 @@
 #include "common/node/replication/apply_measurement.h"
 
 // Applies an operation whose action is OPLOG_COMMAND or OPLOG_VIEW. May yield.
-bool apply_ddl(struct request *r, const struct oplog_operation *o, replay_command_fn run, struct error *err);
+[[nodiscard]] bool apply_ddl(struct request *r, const struct oplog_operation *o, replay_command_fn run,
+                             struct error *err);
 
 #endif

@@ -16,7 +16,8 @@ typedef bool (*replay_command_fn)(struct request *r, const char *db, const bson_
                                   struct error *err);
 
 // Applies an insert, an update or a delete. Sets *again if another client has changed the measurement meanwhile. May yield.
-bool apply_measurement(struct request *r, const struct oplog_operation *o, const struct time_series *series,
-                       replay_command_fn run, bool *again, struct error *err);
+[[nodiscard]] bool apply_measurement(struct request *r, const struct oplog_operation *o,
+                                     const struct time_series *series, replay_command_fn run, bool *again,
+                                     struct error *err);
 
 #endif

@@ -23,7 +23,8 @@ struct replay {
 };
 
 // Reports a write error as the command's error. *reply is allocated from the operation's arena.
-static bool run_command(struct request *r, const char *db, const bson_t *command, bson_t **reply, struct error *err) {
+[[nodiscard]] static bool run_command(struct request *r, const char *db, const bson_t *command, bson_t **reply,
+                                      struct error *err) {
   bson_t errors, first;
   *reply = arena_bson(r->op->arena);
   if (!dispatch_local(request_node(r)->dispatcher, r->op, db, command, *reply, err)) return false;
@@ -34,7 +35,8 @@ static bool run_command(struct request *r, const char *db, const bson_t *command
 }
 
 // Sets *doc to NULL if the document does not exist.
-static bool find_document(struct request *r, const struct oplog_operation *o, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool find_document(struct request *r, const struct oplog_operation *o, const bson_t **doc,
+                                        struct error *err) {
   bson_t *find = arena_bson(r->op->arena), *equal = arena_bson(r->op->arena), *reply, cursor, batch, found;
   doc_append_value(equal, "$eq", &o->id);
   BCON_APPEND(find, "find", BCON_UTF8(strchr(o->ns, '.') + 1), "filter", "{", "_id", BCON_DOCUMENT(equal), "}",
@@ -46,15 +48,16 @@ static bool find_document(struct request *r, const struct oplog_operation *o, co
   return true;
 }
 
-static bool run_update(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
-                       struct error *err) {
+[[nodiscard]] static bool run_update(struct request *r, const struct oplog_operation *o, const bson_t *command,
+                                     bson_t **reply, struct error *err) {
   bson_t *update = doc_clone(r->op->arena, command);
   BSON_APPEND_BOOL(update, REPLAY_FIELD, true);
   return run_command(r, o->db, update, reply, err);
 }
 
 // Sets *again if another client changed the document between the read and the write.
-static bool apply_write(struct request *r, const struct oplog_operation *o, bool *again, struct error *err) {
+[[nodiscard]] static bool apply_write(struct request *r, const struct oplog_operation *o, bool *again,
+                                      struct error *err) {
   struct arena *a = r->op->arena;
   const bson_t *command = o->command, *before = NULL;
   bson_t *reply;
@@ -78,7 +81,7 @@ static bool apply_write(struct request *r, const struct oplog_operation *o, bool
   return *again || error_set(err, ERR_UnknownError, "applyOps found no document to update in %s", o->ns);
 }
 
-static bool apply_next(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool apply_next(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct replay *x = ctx;
   *more = x->at < x->operations.n;
   if (!*more) return true;

@@ -5,6 +5,6 @@
 
 #include "common/node/node.h"
 
-bool apply_ops_run(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool apply_ops_run(struct request *r, bson_t *reply, struct error *err);
 
 #endif

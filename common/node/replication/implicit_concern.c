@@ -11,7 +11,8 @@
 
 enum { ASK_MS = 10000 };
 
-static bool check_cluster_default(struct operation *op, struct node *n, const bson_t *identity, struct error *err) {
+[[nodiscard]] static bool check_cluster_default(struct operation *op, struct node *n, const bson_t *identity,
+                                                struct error *err) {
   struct replica_set *config =
       replica_set_watch(n->loop, n->remotes, doc_str(identity, "configsvrConnectionString", ""), err);
   if (!config) return false;

@@ -6,6 +6,7 @@
 #include "common/node/node.h"
 
 // Fails with NewReplicaSetConfigurationIncompatible if the new configuration violates the rule. May yield.
-bool implicit_concern_check(struct operation *op, struct node *n, const bson_t *config, struct error *err);
+[[nodiscard]] bool implicit_concern_check(struct operation *op, struct node *n, const bson_t *config,
+                                          struct error *err);
 
 #endif

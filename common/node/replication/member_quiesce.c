@@ -6,7 +6,7 @@
 #include "common/repl/retire.h"
 #include "common/service/quiesce_mode.h"
 
-static bool await_successor(struct request *r, int64_t ms, struct error *err) {
+[[nodiscard]] static bool await_successor(struct request *r, int64_t ms, struct error *err) {
   return repl_await_successor(r->op, request_node(r)->repl, ms, err);
 }
 

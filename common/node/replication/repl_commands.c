@@ -21,7 +21,7 @@
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // the defaults of replSetStepDown
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };
 
-static bool initiate_alone(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool initiate_alone(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   const char *host = node_default_member(r->op->arena, n->program, n->own->command_line);
   if (!repl_initiate_alone(r->op, n->repl, host, err)) return false;
@@ -32,19 +32,19 @@ static bool initiate_alone(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-static bool initiate_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool initiate_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   const bson_t *config = iter_child(r->op->arena, &it);
   if (!config || bson_empty(config)) return initiate_alone(r, reply, err);
   return repl_initiate(r->op, request_node(r)->repl, config, err);
 }
 
-static bool needs_config(struct request *r, struct error *err) {
+[[nodiscard]] static bool needs_config(struct request *r, struct error *err) {
   if (repl_config(request_node(r)->repl)) return true;
   return error_set(err, ERR_NotYetInitialized, "no replset config has been received");
 }
 
-static bool status_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool status_run(struct request *r, bson_t *reply, struct error *err) {
   if (!needs_config(r, err)) return false;
   if (repl_state(request_node(r)->repl) == MEMBER_REMOVED) // a removed member's knowledge of the others is outdated
     return error_set(err, ERR_InvalidReplicaSetConfig,
@@ -53,7 +53,7 @@ static bool status_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool get_config_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool get_config_run(struct request *r, bson_t *reply, struct error *err) {
   if (!needs_config(r, err)) return false;
   const struct repl *repl = request_node(r)->repl;
   bool commitment = doc_bool(r->body, "commitmentStatus", false);
@@ -65,11 +65,11 @@ static bool get_config_run(struct request *r, bson_t *reply, struct error *err) 
 }
 
 // Daemons are exempt from this check, because the launcher adds its members in one step.
-static bool check_beside_arbiter(const struct request *r, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool check_beside_arbiter(const struct request *r, const bson_t *config, struct error *err) {
   return client_is_daemon(r) || arbiter_check_step(repl_config(request_node(r)->repl), config, err);
 }
 
-static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
     return error_set(err, ERR_TypeMismatch, "replSetReconfig takes the new configuration, an object");
@@ -89,7 +89,7 @@ static int64_t seconds_of(const bson_iter_t *it, int64_t otherwise) {
   return seconds < INT32_MAX ? seconds : INT32_MAX;
 }
 
-static bool step_down_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool step_down_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   int64_t seconds = seconds_of(&it, 0);
   if (seconds == 0) seconds = STEP_DOWN_S;
@@ -104,7 +104,7 @@ static bool step_down_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_step_down(r->op, request_node(r)->repl, seconds, catch_up, force, err);
 }
 
-static bool freeze_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool freeze_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   int64_t seconds = seconds_of(&it, 0);
   if (seconds < 0) return error_set(err, ERR_BadValue, "seconds must not be negative");
@@ -112,21 +112,21 @@ static bool freeze_run(struct request *r, bson_t *reply, struct error *err) {
   return seconds > 0 || BSON_APPEND_UTF8(reply, "info", "unfreezing");
 }
 
-static bool maintenance_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool maintenance_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   bool begin = !iter_is_number(&it) && !BSON_ITER_HOLDS_BOOL(&it) ? true : value_truthy(bson_iter_value(&it));
   return needs_config(r, err) && repl_maintenance(request_node(r)->repl, begin, err);
 }
 
-static bool step_up_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool step_up_run(struct request *r, bson_t *reply, struct error *err) {
   return needs_config(r, err) && repl_step_up(r->op, request_node(r)->repl, err);
 }
 
-static bool rbid_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool rbid_run(struct request *r, bson_t *reply, struct error *err) {
   return needs_config(r, err) && BSON_APPEND_INT32(reply, "rbid", rollback_id(request_node(r)->repl));
 }
 
-static bool abort_catch_up_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool abort_catch_up_run(struct request *r, bson_t *reply, struct error *err) {
   // There is no catch-up phase, because Raft elects only a member that has all committed entries.
   return needs_config(r, err) && error_set(err, ERR_IllegalOperation, "The node is not in catch-up mode.");
 }
@@ -137,7 +137,7 @@ static bool has_member(const struct repl *r, const char *host) {
 }
 
 // Members always replicate from the primary, so a request for the primary succeeds without any effect.
-static bool sync_from_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool sync_from_run(struct request *r, bson_t *reply, struct error *err) {
   const struct repl *repl = request_node(r)->repl;
   bson_iter_t it = r->first;
   if (!needs_config(r, err)) return false;
@@ -159,7 +159,7 @@ static bool sync_from_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool check_least(const struct request *r, const char *name, double least, struct error *err) {
+[[nodiscard]] static bool check_least(const struct request *r, const char *name, double least, struct error *err) {
   bson_iter_t it;
   if (!doc_get(r->body, name, &it)) return true;
   if (!iter_is_number(&it))
@@ -172,7 +172,7 @@ static bool check_least(const struct request *r, const char *name, double least,
          error_set(err, ERR_BadValue, "BSON field '%s' value must be >= %g, actual value '%g'", name, least, n);
 }
 
-static bool resize_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool resize_run(struct request *r, bson_t *reply, struct error *err) {
   if (!repl_config(request_node(r)->repl)) return error_set(err, ERR_NamespaceNotFound, "oplog does not exist");
   if (!check_least(r, "size", LEAST_LOG_MB, err) || !check_least(r, "minRetentionHours", 0, err)) return false;
   if (doc_double(r->body, "minRetentionHours", 0) > 0)
@@ -186,7 +186,7 @@ static bool resize_run(struct request *r, bson_t *reply, struct error *err) {
 
 // Ensures that the log reaches maxClusterTime, which another replica set may have issued. Without that field, it always
 // adds an entry.
-static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   bson_t data;
   uint64_t ts = 0;
@@ -199,27 +199,27 @@ static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-static bool is_self_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool is_self_run(struct request *r, bson_t *reply, struct error *err) {
   if (doc_bool(r->body, "suspend", false)) repl_suspend(request_node(r)->repl);
   repl_identity(request_node(r)->repl, reply);
   initiation_describe(request_node(r)->own->initiation, reply);
   return true;
 }
 
-static bool bootstrap_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool bootstrap_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_bootstrap(r->op, request_node(r)->repl, r->body, err);
 }
 
-static bool hand_over_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool hand_over_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_hand_over_to(request_node(r)->repl, (uint64_t)doc_i64(r->body, "id", 0), err);
 }
 
-static bool history_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool history_run(struct request *r, bson_t *reply, struct error *err) {
   repl_history_reply(request_node(r)->repl, r->body, reply);
   return true;
 }
 
-static bool stream_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool stream_run(struct request *r, bson_t *reply, struct error *err) {
   if (!r->conn)
     return error_set(err, ERR_IllegalOperation,
                      "_raftStream takes a connection over: it cannot be run in another command");

@@ -1,15 +1,15 @@
 // The commands that a member sends during its initial sync to copy this member's data (repl/members/initial_sync.h).
 #include "common/node/internal.h"
 
-static bool begin_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool begin_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_copy_begin(r->op, request_node(r)->repl, r->body, reply, err);
 }
 
-static bool read_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool read_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_copy_read(r->op, request_node(r)->repl, r->body, reply, err);
 }
 
-static bool end_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool end_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_copy_end(r->op, request_node(r)->repl, r->body, reply, err);
 }
 

@@ -36,7 +36,7 @@ struct attempt attempt_of(const struct request *r) {
   return (struct attempt){doc_i64(r->body, "attempt", 0), doc_bool(r->body, "attemptBegins", false)};
 }
 
-static bool refuse(struct error *err, struct arena *a, int64_t newer) {
+[[nodiscard]] static bool refuse(struct error *err, struct arena *a, int64_t newer) {
   bson_t *extra = arena_bson(a);
   BSON_APPEND_INT64(extra, "newerAttempt", newer);
   error_set(err, ERR_WriteConflict, "another attempt at the same retryable write has begun");

@@ -28,7 +28,7 @@ struct attempt {
 struct attempt attempt_of(const struct request *r);
 // Checks that the attempt is the latest one. Call it in the step that acts, under the session's lock, if the statement
 // has no record. Fails with WriteConflict, which has the extra field newerAttempt.
-bool attempt_check(struct attempts *x, const struct request *r, const struct attempt *a, int32_t stmt_id,
-                   struct error *err);
+[[nodiscard]] bool attempt_check(struct attempts *x, const struct request *r, const struct attempt *a, int32_t stmt_id,
+                                 struct error *err);
 
 #endif

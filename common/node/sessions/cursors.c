@@ -140,8 +140,8 @@ static void finish(struct node *n, struct cursor *c) {
 
 // Appends documents to the array until it is full. *more: the cursor may have further ones.
 // If `whole` is set, the batch does not shrink in a small container.
-static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool whole, struct buf *batch,
-                       bool *more, struct error *err) {
+[[nodiscard]] static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool whole,
+                                     struct buf *batch, bool *more, struct error *err) {
   enum { REPLY_COPIES = 3 }; // the batch, the reply and the message, first on the shard and then on the router
   *more = true;
   size_t most_bytes = whole ? CURSOR_BATCH_BYTES : memory_for_batch(CURSOR_BATCH_BYTES);
@@ -173,8 +173,8 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
 }
 
 // Appends the batch to the reply, and then keeps the cursor open or frees it.
-static bool end_batch(struct request *r, struct cursor *c, const char *batch_name, struct buf *batch, bool keep,
-                      bson_t *reply, struct error *err) {
+[[nodiscard]] static bool end_batch(struct request *r, struct cursor *c, const char *batch_name, struct buf *batch,
+                                    bool keep, bson_t *reply, struct error *err) {
   if (keep && !cursor_memory_book(&request_node(r)->cursors->memory, &c->booked, arena_held(c->arena), err))
     return false;
   writer_end(batch, 0);
@@ -244,7 +244,7 @@ struct array_source {
   bson_iter_t at;
 };
 
-static bool next_of_array(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_of_array(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
   struct array_source *s = ctx;
   *doc = bson_iter_next(&s->at) ? iter_child(s->arena, &s->at) : NULL;
   return true;
@@ -273,7 +273,8 @@ void cursor_rename(struct node *n, const bson_t *reply, const char *ns) {
 
 // --- getMore ---
 
-static struct cursor *find_for_get_more(struct request *r, int64_t id, const char *ns, struct error *err) {
+[[nodiscard]] static struct cursor *find_for_get_more(struct request *r, int64_t id, const char *ns,
+                                                      struct error *err) {
   struct node *n = request_node(r);
   struct cursor *c = map_get(n->cursors->by_id, &id, sizeof id);
   if (!c) return error_null(err, ERR_CursorNotFound, "cursor id %lld not found", (long long)id);
@@ -286,8 +287,8 @@ static struct cursor *find_for_get_more(struct request *r, int64_t id, const cha
 }
 
 // Works like fill_batch(), but a cursor that awaits data waits until it has a document or its time is up.
-static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size, struct buf *batch, bool *more,
-                        struct error *err) {
+[[nodiscard]] static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size, struct buf *batch,
+                                      bool *more, struct error *err) {
   struct repl *repl = request_node(r)->repl;
   int64_t until_ms = cursor_awaits_until(r);
   size_t empty = batch->len;
@@ -306,7 +307,7 @@ static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size,
 }
 
 // Passes the cursor's mark on to the getMore (rule U6). Fails if the cursor may return writes that were rolled back.
-static bool resume_pending(struct request *r, const struct cursor *c, struct error *err) {
+[[nodiscard]] static bool resume_pending(struct request *r, const struct cursor *c, struct error *err) {
   struct concern_state *state = operation_concern(r->op);
   state->sees_pending |= c->sees_pending;
   if (!c->pending_term) return true;

@@ -68,16 +68,16 @@ void cursors_free(struct node *n);                 // Frees all cursors when the
 struct cursor *cursor_new(struct request *r, const char *ns);
 // Fills a batch of at most batch_size documents and appends {cursor: {firstBatch, id, ns}} to *reply. The cursor is
 // kept when there may be more and `single` is false; else it is freed.
-bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
-                  struct error *err);
+[[nodiscard]] bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
+                                struct error *err);
 // Reads batchSize from the command's `cursor` field, or returns the default. Fails if a `required` field is missing.
-bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size, struct error *err);
+[[nodiscard]] bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size, struct error *err);
 
 // Makes the cursor return the elements of `docs`, which is an array in the cursor's arena.
 void cursor_from_array(struct cursor *c, const bson_t *docs);
 
-bool cursor_get_more(struct request *r, bson_t *reply, struct error *err);
-bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool cursor_get_more(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err);
 // Renews the leases that a router lists in refreshSessions, and appends its other cursors to the reply.
 void cursors_renew(const struct request *r, bson_t *reply);
 // Closes the cursor of a reply that is about to be sent, if the client has disconnected.

@@ -10,7 +10,7 @@
 #include "common/node/node.h"
 
 // Fails with TransactionTooOld if the session has begun a higher transaction number.
-bool session_txn_is_current(const struct request *r, struct error *err);
+[[nodiscard]] bool session_txn_is_current(const struct request *r, struct error *err);
 // Returns the recorded reply of statement `stmt_id`, or NULL if the statement has not been executed.
 const bson_t *session_answer(const struct request *r, struct arena *a, int32_t stmt_id);
 // Notes the time at which the statement took effect as the event time of the request (common/net/loop/event_time.h).

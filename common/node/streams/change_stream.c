@@ -33,14 +33,15 @@ static bool is_unwanted(const struct match *filter, const bson_t *event) {
          !match_doc(filter, event) && match_ok(filter, NULL);
 }
 
-static bool next_event(struct operation *op, struct change_stream *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_event(struct operation *op, struct change_stream *s, const bson_t **doc,
+                                     struct error *err) {
   if (s->output) return stream_output_next(op, s->output, doc, err);
   while (op_yield_if_due(op, err) && log_stream_next(op, s->log, doc, err))
     if (!is_unwanted(s->filter, *doc)) return true;
   return false;
 }
 
-static bool next_document(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_document(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
   struct change_stream *s = ctx;
   if (!next_event(op, s, doc, err)) return stream_label_error(err, op->arena);
   // A lookup's listCollections holds the overlay without reading it. A rollback must not kill the cursor for that reason.
@@ -75,8 +76,8 @@ static bool tells(void *ctx) {
   return true;
 }
 
-static bool set_up(struct change_stream *s, struct request *r, struct arena *a, const char *ns, const bson_t *stages,
-                   struct error *err) {
+[[nodiscard]] static bool set_up(struct change_stream *s, struct request *r, struct arena *a, const char *ns,
+                                 const bson_t *stages, struct error *err) {
   struct node *n = request_node(r);
   if (!namespace_allows(n->store, ns, FEATURE_CHANGE_STREAMS, err) || !stream_spec_parse(r, a, stages, &s->spec, err))
     return false;
@@ -114,7 +115,8 @@ bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, 
 
 // --- explain ---
 
-static bool append_execution(struct operation *op, struct change_stream *s, bson_t *to, struct error *err) {
+[[nodiscard]] static bool append_execution(struct operation *op, struct change_stream *s, bson_t *to,
+                                           struct error *err) {
   int64_t begun = clock_mono_ms(), n = 0;
   for (const bson_t *doc;; n++) {
     if (!op_yield_if_due(op, err) || !next_event(op, s, &doc, err)) return false;
@@ -144,7 +146,7 @@ bool change_stream_explain(struct request *r, const char *ns, const bson_t *stag
 
 // Runs {_reachTime: <cursor id>, time}. It ensures that an entry with this time or a later one is applied here, and
 // makes the cursor's getMore report that. A missing cursor is not an error here, because the getMore reports it.
-static bool reach_time_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool reach_time_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   uint64_t time;
   if (!doc_timestamp(r->body, "time", &time)) return error_set(err, ERR_NoSuchKey, "Missing required field 'time'");

@@ -73,7 +73,7 @@ static bool look_at(void *ctx, uint64_t index, int64_t term, const bson_t *entry
   return l->next < l->end;
 }
 
-static bool look_up_to(struct operation *op, struct late_commits *l, uint64_t end, struct error *err) {
+[[nodiscard]] static bool look_up_to(struct operation *op, struct late_commits *l, uint64_t end, struct error *err) {
   l->end = end;
   return l->next >= end || repl_read_log(op, l->node->repl, l->next, look_at, l, err);
 }

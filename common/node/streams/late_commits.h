@@ -16,8 +16,8 @@ struct late_commits *late_commits_new(struct arena *a, struct node *n, const str
 // Looks ahead for a stream that continues at index `from`. Sets *settled to a time up to which all of the stream's
 // events are in the log and all late commits are known. Sets *more if another call can advance that time once the
 // stream has reached it.
-bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled, bool *more,
-                       struct error *err);
+[[nodiscard]] bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled,
+                                     bool *more, struct error *err);
 // Returns the time of the first late commit, or UINT64_MAX if none is known.
 uint64_t late_commits_next_time(const struct late_commits *l);
 // Removes the first late commit and returns its log index, if its events precede `before`. Returns 0 otherwise.

@@ -17,7 +17,7 @@ void late_index_reset(struct late_index *x); // must be called when the log is r
 
 // Sets *end to an index such that no applied entry from there on was decided at or before `time`. *end is at least
 // `from`. May yield.
-bool late_index_end(struct operation *op, struct late_index *x, uint64_t from, uint64_t time, uint64_t *end,
-                    struct error *err);
+[[nodiscard]] bool late_index_end(struct operation *op, struct late_index *x, uint64_t from, uint64_t time,
+                                  uint64_t *end, struct error *err);
 
 #endif

@@ -37,13 +37,13 @@ struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream
   return s;
 }
 
-static bool lost(struct error *err) {
+[[nodiscard]] static bool lost(struct error *err) {
   return error_set(err, ERR_ChangeStreamHistoryLost,
                    "Resume of change stream was not possible, as the resume point may no longer be in the oplog.");
 }
 
 // repl_read_log() reports a log that was cut under its reader as OperationFailed.
-static bool read_failed(struct error *err) {
+[[nodiscard]] static bool read_failed(struct error *err) {
   return (err->code == ERR_OperationFailed || err->code == ERR_ChangeStreamHistoryLost) && lost(err);
 }
 
@@ -54,7 +54,7 @@ static bool take_time(void *ctx, uint64_t index, int64_t term, const bson_t *ent
 
 // A log that was never cut counts as complete. But a new replica set at the address of a removed shard does not have the
 // events of that shard. It is recognized by a log that begins after the removed shard was a member of the cluster.
-static bool find_start(struct operation *op, struct log_stream *s, struct error *err) {
+[[nodiscard]] static bool find_start(struct operation *op, struct log_stream *s, struct error *err) {
   uint64_t first, last, index, begun = 0;
   repl_log_bounds(s->node->repl, &first, &last);
   if (s->spec->member_at && first <= 1) {
@@ -133,7 +133,7 @@ static void follow_expiry(struct log_stream *s) {
   s->events.expired_before_ms = images_expired_before_ms(s->options);
 }
 
-static bool fill(struct operation *op, struct log_stream *s, struct error *err) {
+[[nodiscard]] static bool fill(struct operation *op, struct log_stream *s, struct error *err) {
   struct filling f = {.op = op, .s = s, .ok = true, .err = err};
   uint64_t first, last;
   arena_reset(s->window);

@@ -16,7 +16,7 @@ struct log_stream;
 struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec);
 // Implements an event_source (streams/output.h). Sets *event to the next event, which is valid until the next call, or
 // to NULL if there is none yet. Fails with ChangeStreamHistoryLost if the log no longer has the stream's position.
-bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, struct error *err);
+[[nodiscard]] bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, struct error *err);
 // Returns a place before which all events have been returned.
 struct stream_place log_stream_reached(const void *ctx);
 

@@ -27,7 +27,7 @@ bool node_check_unsharded(struct request *r, struct error *err) {
                    r->name);
 }
 
-static bool empty_next_collection(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool empty_next_collection(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct reset *x = ctx;
   bson_t *body = arena_bson(op->arena), *reply = arena_bson(op->arena), entry;
   *more = array_next_doc(&x->remaining, &entry);
@@ -46,7 +46,7 @@ static bool empty_next_collection(struct operation *op, void *ctx, bool *more, s
                    name, doc_str(failure, "errmsg", ""));
 }
 
-static bool empty_database(struct operation *op, struct reset *x, struct error *err) {
+[[nodiscard]] static bool empty_database(struct operation *op, struct reset *x, struct error *err) {
   bson_t *body = arena_bson(op->arena), *reply = arena_bson(op->arena);
   BCON_APPEND(body, "listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "cursor", "{", "batchSize",
               BCON_INT32(INT32_MAX), "}");
@@ -55,7 +55,7 @@ static bool empty_database(struct operation *op, struct reset *x, struct error *
   return op_in_batches(op, empty_next_collection, x, err);
 }
 
-static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
   struct reset x = {.dispatcher = request_node(r)->dispatcher,
                     .has_delay = delay_is_configured(repl_config(request_node(r)->repl))};
   bson_t *body = arena_bson(r->op->arena), *listed = arena_bson(r->op->arena), entry;
@@ -73,7 +73,7 @@ static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool expire_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool expire_run(struct request *r, bson_t *reply, struct error *err) {
   return node_check_unsharded(r, err) && ttl_run_expire(r, reply, err);
 }
 

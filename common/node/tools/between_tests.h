@@ -8,8 +8,8 @@ extern const struct command node_between_tests_commands[];
 
 // Rejects these commands on a stalled or locked primary, where they would wait and then delete the documents of a later
 // test. Accepts all other commands. Does not yield.
-bool between_tests_admit(struct request *r, struct error *err);
+[[nodiscard]] bool between_tests_admit(struct request *r, struct error *err);
 // Fails with IllegalOperation if this member belongs to a sharded cluster. Does not yield.
-bool node_check_unsharded(struct request *r, struct error *err);
+[[nodiscard]] bool node_check_unsharded(struct request *r, struct error *err);
 
 #endif

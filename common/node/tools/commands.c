@@ -12,13 +12,13 @@
 enum { COLLECTIONS_BYTES = 2 * 1024 * 1024 };
 
 // Returns NULL and sets *err if the member belongs to a sharded cluster.
-static struct member_testing *state_for(struct request *r, struct error *err) {
+[[nodiscard]] static struct member_testing *state_for(struct request *r, struct error *err) {
   return node_check_unsharded(r, err) ? member_testing_of(request_node(r)) : NULL;
 }
 
 // --- the settings ---
 
-static bool parse_settings(struct arena *a, const bson_t *command, bson_t *changes, struct error *err) {
+[[nodiscard]] static bool parse_settings(struct arena *a, const bson_t *command, bson_t *changes, struct error *err) {
   if (!testing_settings_parse(a, command, changes, err)) return false;
   bool needs_router = doc_bool(changes, "shardAll", false) || !bson_empty(part_at(a, changes, "shardKeys")) ||
                       !bson_empty(part_at(a, changes, "reject")) || *doc_str(changes, "replSet", "");
@@ -57,7 +57,7 @@ static void change_settings(struct request *r, struct member_testing *m, bson_t 
   member_exchange_settings(r->op, n, begins_recording);
 }
 
-static bool configure_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool configure_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   bson_t *changes = arena_bson(r->op->arena);
   if (!m || !parse_settings(r->op->arena, r->body, changes, err)) return false;
@@ -66,7 +66,7 @@ static bool configure_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool label_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool label_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   bson_t *changes = arena_bson(r->op->arena);
   if (!m || !testing_label_parse(r, changes, err)) return false;
@@ -74,7 +74,7 @@ static bool label_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool settings_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool settings_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   if (!m) return false;
   member_adopt_settings(m, part_at(r->op->arena, r->body, r->name), doc_bool(r->body, "beginsRecording", false));
@@ -92,7 +92,7 @@ static void export_records(struct member_testing *m, bool clear, bson_t *out) {
   m->saved_evidence = 0;
 }
 
-static bool records_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool records_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   if (m) export_records(m, doc_bool(r->body, "clear", false), reply);
   return m != NULL;
@@ -149,7 +149,7 @@ static void append_collections(const struct report_draft *x, bson_t *reply) {
   bson_array_end(reply, &list);
 }
 
-static bool report_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool report_run(struct request *r, bson_t *reply, struct error *err) {
   struct member_testing *m = state_for(r, err);
   if (!m) return false;
   struct arena *a = r->op->arena;

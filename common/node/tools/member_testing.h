@@ -7,14 +7,14 @@
 #include "common/node/node.h"
 
 // Applies the settings in the file that SETTINGS_VARIABLE names, if it is set. Fails if the file is unreadable or invalid.
-bool member_testing_start(struct operation *op, struct node *n, struct error *err);
+[[nodiscard]] bool member_testing_start(struct operation *op, struct node *n, struct error *err);
 // Saves the records and frees the state. The member's requests and background work must have ended.
 void member_testing_stop(struct node *n);
 void member_testing_role_changed(struct node *n); // Does not yield.
 
 // Looks at a request after tracker_arrive() and transaction_enter(). Fails if it injects a fault, and may kill the
 // process. Yields only if it fails.
-bool member_testing_admit(struct request *r, struct error *err);
+[[nodiscard]] bool member_testing_admit(struct request *r, struct error *err);
 // Records any request after transaction_leave(). May replace a successful reply, and then sets *err. Returns false if it
 // has closed the connection. May yield.
 bool member_testing_finish(struct request *r, bson_t *reply, const struct error **err);

@@ -48,7 +48,8 @@ static void release_names(void *transaction) {
   event_signal(&t->node->own->transactions->names_released);
 }
 
-static bool await_admission(struct operation *op, const struct transaction *t, const char *ns, struct error *err) {
+[[nodiscard]] static bool await_admission(struct operation *op, const struct transaction *t, const char *ns,
+                                          struct error *err) {
   struct transactions *all = t->node->own->transactions;
   int64_t limit_ms = all->lock_request_ms < 0 ? INT32_MAX : all->lock_request_ms;
   if (!change_is_waiting(all, ns, t)) return true;
@@ -105,12 +106,12 @@ bool catalog_hides(const struct request *r, const struct collection *c) {
          view_covers(t->view, c->ns, c, &ignored);
 }
 
-static bool write_conflict(const char *ns, struct error *err) {
+[[nodiscard]] static bool write_conflict(const char *ns, struct error *err) {
   return error_set(err, ERR_WriteConflict,
                    "Unable to write to collection '%s' due to catalog changes; please retry the operation", ns);
 }
 
-static bool snapshot_unavailable(const char *ns, struct error *err) {
+[[nodiscard]] static bool snapshot_unavailable(const char *ns, struct error *err) {
   return error_set(err, ERR_SnapshotUnavailable,
                    "Collection %s has undergone a catalog change since the transaction's snapshot", ns);
 }

@@ -20,15 +20,15 @@
 
 // Records that the request's transaction, if any, uses the namespace until it ends. If a change is waiting, yields
 // and can fail with LockTimeout. Call it before the version check.
-bool catalog_use(struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool catalog_use(struct request *r, const char *ns, struct error *err);
 // Makes a write outside a client's transaction wait for the changes that are waiting. Fails only if it is interrupted.
-bool catalog_await_changes(struct request *r, const char *ns, struct error *err);
+[[nodiscard]] bool catalog_await_changes(struct request *r, const char *ns, struct error *err);
 // Delays the creation of a collection by `create` or by a transaction. An object mapper's `create` would otherwise often
 // end before the first transaction begins, which hides their race. Fails only if it is interrupted.
-bool catalog_delay_creation(struct request *r, struct error *err);
+[[nodiscard]] bool catalog_delay_creation(struct request *r, struct error *err);
 // Fails with WriteConflict or SnapshotUnavailable if a change since the snapshot forbids the statement. Call it after
 // node_enter(). Does not yield.
-bool catalog_check_unchanged(const struct request *r, const char *ns, bool write, struct error *err);
+[[nodiscard]] bool catalog_check_unchanged(const struct request *r, const char *ns, bool write, struct error *err);
 // Returns true if the request's transaction must treat the collection as missing. Does not yield.
 bool catalog_hides(const struct request *r, const struct collection *c);
 
@@ -38,7 +38,8 @@ bool catalog_hides(const struct request *r, const struct collection *c);
 bool catalog_change_conflicts(const bson_t *command);
 // Waits until no transaction uses `scope`, which is a namespace or a database. The caller should request its lock
 // without yielding first, so that it precedes the writes that have waited. Fails after an interruption or a step-down.
-bool catalog_await_transactions(struct operation *op, struct node *n, const char *scope, struct error *err);
+[[nodiscard]] bool catalog_await_transactions(struct operation *op, struct node *n, const char *scope,
+                                              struct error *err);
 // Records that the next log entry changes the definition of `c`. Call it in the step that proposes the entry.
 void catalog_note_change(const struct node *n, const struct collection *c);
 

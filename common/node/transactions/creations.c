@@ -21,7 +21,7 @@ struct collection *request_collection(const struct request *r, const char *ns) {
   return c && !catalog_hides(r, c) ? c : NULL;
 }
 
-static bool may_add(const struct request *r, const char *ns, const bson_t *options, struct error *err) {
+[[nodiscard]] static bool may_add(const struct request *r, const char *ns, const bson_t *options, struct error *err) {
   size_t n = 0;
   if (!collection_kind_allows(collection_kind_of(options), FEATURE_TRANSACTION_CREATE, ns, err)) return false;
   if (request_collection(r, ns) || store_view(request_node(r)->store, ns))

@@ -13,13 +13,13 @@
 struct collection *request_collection(const struct request *r, const char *ns);
 // Creates a draft in the request's transaction. Fails with NamespaceExists, DatabaseDifferCase or TransactionTooLarge, or
 // with OperationNotSupportedInTransaction for a view. May yield.
-bool creation_add(struct request *r, const char *ns, const bson_t *options, struct error *err);
+[[nodiscard]] bool creation_add(struct request *r, const char *ns, const bson_t *options, struct error *err);
 // Locks the names of the drafts exclusively, and the names of their databases in shared mode. Call it in the
 // uninterrupted step that commits or prepares. If it fails with WriteConflict or DatabaseDifferCase, the caller must abort.
-bool creations_claim(struct transaction *t, struct error *err);
+[[nodiscard]] bool creations_claim(struct transaction *t, struct error *err);
 // Does the same for a transaction that has written to several shards. It fails with
 // OperationNotSupportedInTransaction if the transaction creates a collection, as MongoDB does. A request that has
 // DISPLACED_FIELD is exempt.
-bool creations_claim_distributed(const struct request *r, struct transaction *t, struct error *err);
+[[nodiscard]] bool creations_claim_distributed(const struct request *r, struct transaction *t, struct error *err);
 
 #endif

@@ -85,7 +85,7 @@ struct transaction *transaction_find(const struct node *n, const uint8_t lsid[16
 // Waits until no other command uses the session's transaction, and reserves it for the request until
 // transaction_check_in(). Returns NULL if no transaction with the request's number is open or prepared, or if the wait
 // is interrupted. transaction_is_gone() distinguishes the two cases.
-struct transaction *transaction_check_out(struct request *r, struct error *err);
+[[nodiscard]] struct transaction *transaction_check_out(struct request *r, struct error *err);
 void transaction_check_in(struct transaction *t); // May free `t`.
 // Sets the final state, and releases the transaction's locks, cursors and memory.
 void transaction_end(struct transaction *t, enum transaction_state state);
@@ -110,29 +110,29 @@ enum transaction_step transaction_step(const struct request *r, const struct tra
 // Returns true if this error of transaction_check_out() means that the transaction is neither open nor prepared.
 bool transaction_is_gone(const struct error *err);
 // Performs STEP_NOT_YET. Sets the error PreparedTransactionInProgress and returns false.
-bool transaction_reject_as_prepared(const struct request *r, struct error *err);
+[[nodiscard]] bool transaction_reject_as_prepared(const struct request *r, struct error *err);
 // Performs STEP_LOG, after the caller has checked the transaction in. Succeeds if the transaction has committed, and
 // sets *time if the commit time is recorded. Fails with NoSuchTransaction if it can never commit. find_decision() looks
 // for the coordinator's document and its time, and it may be NULL.
-bool transaction_outcome_from_log(struct request *r, enum transaction_message m,
-                                  bool (*find_decision)(struct request *r, uint64_t *), uint64_t *time,
-                                  struct error *err);
+[[nodiscard]] bool transaction_outcome_from_log(struct request *r, enum transaction_message m,
+                                                bool (*find_decision)(struct request *r, uint64_t *), uint64_t *time,
+                                                struct error *err);
 // Adds the session's commit record to the transaction's changes. A repeated commit is recognized by that record, even
 // after a failover. `time` is the commit time of a two-phase commit, and otherwise 0.
 void transaction_add_commit_record(struct transaction *t, uint64_t time);
 // Commits an empty log entry. If that succeeds, all earlier entries are applied.
-bool transaction_await_log(struct request *r, struct error *err);
+[[nodiscard]] bool transaction_await_log(struct request *r, struct error *err);
 // Proposes the transaction's changes, waits until they are applied, and ends the transaction. *index is the index of
 // the last entry, or 0 if nothing was proposed.
-bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err);
+[[nodiscard]] bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err);
 
 // --- prepared.c ---
 
-bool prepare_run(struct request *r, bson_t *reply, struct error *err); // Implements prepareTransaction.
+[[nodiscard]] bool prepare_run(struct request *r, bson_t *reply, struct error *err); // Implements prepareTransaction.
 // These two functions apply the coordinator's decision, and delete the prepare record in the same log entry.
-bool transaction_commit_prepared(struct request *r, struct transaction *t, uint64_t time, uint64_t *index,
-                                 struct error *err);
-bool transaction_abort_prepared(struct request *r, struct transaction *t, struct error *err);
+[[nodiscard]] bool transaction_commit_prepared(struct request *r, struct transaction *t, uint64_t time, uint64_t *index,
+                                               struct error *err);
+[[nodiscard]] bool transaction_abort_prepared(struct request *r, struct transaction *t, struct error *err);
 
 // --- prepared_record.c ---
 

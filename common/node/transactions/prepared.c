@@ -11,7 +11,8 @@
 #include "common/node/transactions/prepared_parts.h"
 #include "common/repl/writes/redirects.h"
 
-static bool delete_prepare_record(struct operation *op, struct transaction *t, struct write *w, struct error *err) {
+[[nodiscard]] static bool delete_prepare_record(struct operation *op, struct transaction *t, struct write *w,
+                                                struct error *err) {
   bson_t *doc = arena_bson(op->arena);
   bson_value_t id;
   prepared_append_id(doc, t->lsid, t->txn_number);
@@ -21,8 +22,8 @@ static bool delete_prepare_record(struct operation *op, struct transaction *t, s
 
 // --- a participant ---
 
-static bool write_prepare_record(struct request *r, struct transaction *t, const char *coordinator, bool *proposed,
-                                 struct error *err) {
+[[nodiscard]] static bool write_prepare_record(struct request *r, struct transaction *t, const char *coordinator,
+                                               bool *proposed, struct error *err) {
   struct write *w = write_begin(r->op, t->node->repl);
   bson_t *doc = arena_bson(r->op->arena);
   *proposed = false;
@@ -49,7 +50,8 @@ static bool write_prepare_record(struct request *r, struct transaction *t, const
   return ok;
 }
 
-static bool prepare(struct request *r, struct transaction *t, const char *coordinator, struct error *err) {
+[[nodiscard]] static bool prepare(struct request *r, struct transaction *t, const char *coordinator,
+                                  struct error *err) {
   bool proposed;
   INVARIANT(t->state == TRANSACTION_OPEN && t->active_op == r->op);
   (void)transaction_write(t);

@@ -11,9 +11,9 @@
 #include "common/node/transactions/internal.h"
 
 // Adds the documents to the atomic write `w`, and sets t->n_parts. May yield.
-bool prepared_parts_put(struct operation *op, struct transaction *t, struct write *w, struct error *err);
+[[nodiscard]] bool prepared_parts_put(struct operation *op, struct transaction *t, struct write *w, struct error *err);
 // Adds the deletion of the documents to the atomic write `w`. Does not yield.
-bool prepared_parts_delete(struct transaction *t, struct write *w, struct error *err);
+[[nodiscard]] bool prepared_parts_delete(struct transaction *t, struct write *w, struct error *err);
 // Returns a copy in `a` of the document with this number, or NULL if it is missing. Does not yield.
 const bson_t *prepared_parts_get(struct node *n, struct arena *a, const uint8_t lsid[16], int64_t txn_number,
                                  int32_t number);

@@ -45,8 +45,8 @@ bool prepared_set_any(const struct prepared_set *s);
 bool prepared_changes(struct prepared *p, const uint8_t collection[16], int64_t rid);
 // Waits until the transaction has ended, but no longer than `ms` if that is not negative. Returns false only if the
 // operation is interrupted.
-bool prepared_set_await(struct operation *op, struct prepared_set *s, const struct prepared *p, int64_t ms,
-                        struct error *err);
+[[nodiscard]] bool prepared_set_await(struct operation *op, struct prepared_set *s, const struct prepared *p,
+                                      int64_t ms, struct error *err);
 
 // Notices added and removed prepare records. Call it after each log entry is applied.
 void prepared_set_applied(struct prepared_set *s);

@@ -138,7 +138,8 @@ static int64_t limit_wait(const struct operation *op, int64_t ms) {
 }
 
 // Queries the coordinator, and waits for the transaction only if it has committed there.
-static bool await_if_committed(struct operation *op, struct node *n, struct prepared *p, struct error *err) {
+[[nodiscard]] static bool await_if_committed(struct operation *op, struct node *n, struct prepared *p,
+                                             struct error *err) {
   decision_query query = n->own->transactions->query_coordinator;
   bool committed = false;
   if (p->unresponsive_at_ms && loop_now_ms(op->loop) - p->unresponsive_at_ms < UNRESPONSIVE_MS) return true;

@@ -36,8 +36,8 @@ struct prepared_horizon prepared_horizon_of_read(const struct request *r);
 struct prepared_horizon prepared_horizon_of_view(const struct view *v);
 
 // Applies the rule to a query on `ns`. May yield.
-bool prepared_await(struct operation *op, struct node *n, const char *ns, const struct query *q,
-                    struct prepared_horizon h, struct error *err);
+[[nodiscard]] bool prepared_await(struct operation *op, struct node *n, const char *ns, const struct query *q,
+                                  struct prepared_horizon h, struct error *err);
 // Returns false if prepared_await() certainly has nothing to wait for. Does not yield.
 bool prepared_may_conflict(struct operation *op, struct node *n, const char *ns, const struct query *q,
                            struct prepared_horizon h);

@@ -143,15 +143,15 @@ static void end_if_term_changed(struct transaction *t) {
   if (t->state == TRANSACTION_PREPARED && term_changed) transaction_end(t, TRANSACTION_COMMITTING);
 }
 
-static bool reject_as_too_old(const struct request *r, int64_t newest, struct error *err) {
+[[nodiscard]] static bool reject_as_too_old(const struct request *r, int64_t newest, struct error *err) {
   return error_set(err, ERR_TransactionTooOld,
                    "Cannot start transaction with { txnNumber: %lld } on session %s because a newer transaction or "
                    "retryable write with txnNumber %lld has already started on this session.",
                    (long long)r->txn_number, session_text(r), (long long)newest);
 }
 
-static bool reject_as_not_open(const struct request *r, const struct transaction *t, int64_t newest,
-                               struct error *err) {
+[[nodiscard]] static bool reject_as_not_open(const struct request *r, const struct transaction *t, int64_t newest,
+                                             struct error *err) {
   struct node *n = request_node(r);
   bool same = t && t->txn_number == r->txn_number;
   bool committed = same ? t->state == TRANSACTION_COMMITTED
@@ -170,7 +170,7 @@ static bool reject_as_not_open(const struct request *r, const struct transaction
 }
 
 // Waits until no other command uses the session's transaction.
-static bool await_session(struct request *r, struct transaction **t, struct error *err) {
+[[nodiscard]] static bool await_session(struct request *r, struct transaction **t, struct error *err) {
   WAITING(r->op, session, "another command of the same session");
   while ((*t = transaction_find(request_node(r), r->lsid)) && (*t)->active_op)
     if (!event_wait(r->op, &(*t)->checked_in, err)) return false;
@@ -204,7 +204,8 @@ struct transaction *transaction_check_out(struct request *r, struct error *err) 
 
 // Checks that the request's number may start a transaction. A router may reuse the number of an aborted transaction, so
 // that it can retry a first statement that was rejected as stale. It may not reuse a fenced number (rule T4).
-static bool may_begin(const struct request *r, const struct transaction *t, int64_t newest, struct error *err) {
+[[nodiscard]] static bool may_begin(const struct request *r, const struct transaction *t, int64_t newest,
+                                    struct error *err) {
   if (newest < r->txn_number) return true;
   if (newest > r->txn_number) return reject_as_too_old(r, newest, err);
   bool routed = r->has_shard_version || r->has_database_version;
@@ -239,7 +240,7 @@ static void reset_and_open(struct transaction *t, int64_t txn_number) {
 }
 
 // Waits while the session's transaction is prepared. The client may know the decision before this participant does.
-static bool await_decision(struct request *r, struct transaction **t, struct error *err) {
+[[nodiscard]] static bool await_decision(struct request *r, struct transaction **t, struct error *err) {
   for (;;) {
     if (!await_session(r, t, err)) return false;
     if (!*t || (*t)->state != TRANSACTION_PREPARED) return true;
@@ -249,7 +250,7 @@ static bool await_decision(struct request *r, struct transaction **t, struct err
 }
 
 // Repeats the checks after a yield, during which the session may have advanced or the member may have stepped down.
-static bool may_still_begin(const struct request *r, struct error *err) {
+[[nodiscard]] static bool may_still_begin(const struct request *r, struct error *err) {
   const struct node *n = request_node(r);
   const struct transaction *t = transaction_find(n, r->lsid);
   if (!repl_in_office(n->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -258,7 +259,7 @@ static bool may_still_begin(const struct request *r, struct error *err) {
          error_set(err, ERR_ConflictingOperationInProgress, "The session has started another transaction concurrently");
 }
 
-static struct transaction *begin(struct request *r, struct error *err) {
+[[nodiscard]] static struct transaction *begin(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   struct transaction *t;
   if (!await_decision(r, &t, err)) return NULL;
@@ -309,7 +310,7 @@ void transaction_mark_committed(struct request *r) {
 }
 
 // Aborts the session's transaction if a retryable write has a higher number. If it is prepared, waits for its decision.
-static bool end_older(struct request *r, struct error *err) {
+[[nodiscard]] static bool end_older(struct request *r, struct error *err) {
   struct transaction *t = transaction_find(request_node(r), r->lsid);
   if (!t || t->txn_number >= r->txn_number) return true;
   if (t->state == TRANSACTION_PREPARED) return await_decision(r, &t, err);
@@ -318,7 +319,7 @@ static bool end_older(struct request *r, struct error *err) {
 }
 
 // Does the same for the client's session if a router runs the retryable write in an internal transaction.
-static bool end_older_of_client(const struct request *r, struct error *err) {
+[[nodiscard]] static bool end_older_of_client(const struct request *r, struct error *err) {
   bson_t given;
   struct request client = *r;
   if (!r->has_shard_version || !doc_doc(r->body, "forClient", &given) || !doc_uuid(&given, "lsid", client.lsid))
@@ -329,7 +330,7 @@ static bool end_older_of_client(const struct request *r, struct error *err) {
 
 // Admits a nested command, such as a read of $lookup or of a view. It belongs to the running statement, which has
 // already checked the transaction out.
-static bool enter_nested(struct request *r, struct error *err) {
+[[nodiscard]] static bool enter_nested(struct request *r, struct error *err) {
   struct transaction *t = transaction_find(request_node(r), r->lsid);
   if (!t || t->txn_number != r->txn_number || t->state != TRANSACTION_OPEN || !t->active_op)
     return reject_as_not_open(r, t, newest_number(r, t), err);
@@ -337,7 +338,7 @@ static bool enter_nested(struct request *r, struct error *err) {
   return true;
 }
 
-static bool enter(struct request *r, struct error *err) {
+[[nodiscard]] static bool enter(struct request *r, struct error *err) {
   if (!r->has_txn_number || r->command->flags & CMD_ENDS_TRANSACTION) return true;
   if (!r->autocommit_given) return end_older(r, err);
   if (!repl_in_office(request_node(r)->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -361,7 +362,7 @@ struct arrival {
 };
 
 // Waits until the earlier statements of the request's transaction are admitted or rejected.
-static bool await_earlier_statements(struct request *r, struct error *err) {
+[[nodiscard]] static bool await_earlier_statements(struct request *r, struct error *err) {
   for (;;) {
     struct arrival *last = NULL;
     for (struct arrival *a = request_node(r)->own->transactions->arrivals; a && a->r != r; a = a->next)

@@ -27,14 +27,15 @@ void transactions_free(struct transactions *all); // Accepts NULL.
 //
 // admit() runs first. It makes the member's other checks, and it may yield. If it rejects an application's statement, the
 // transaction is aborted. While it waits, the later commands of that transaction wait too (rule T8).
-bool transaction_enter(struct request *r, bool (*admit)(struct request *r, struct error *err), struct error *err);
+[[nodiscard]] bool transaction_enter(struct request *r, bool (*admit)(struct request *r, struct error *err),
+                                     struct error *err);
 // Finishes any command. `err` is NULL if it has succeeded. Appends readOnly to the reply for a router.
 void transaction_leave(struct request *r, bson_t *reply, const struct error *err);
 
 // Returns true if the transaction that a statement or a commit names is open, and no other command is ending it.
 bool transaction_is_open_for(const struct request *r);
 // Returns the view through which the statements read. The first call opens it. Fails with SnapshotTooOld.
-struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
+[[nodiscard]] struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
 const bson_t *transaction_read_concern(const struct transaction *t); // Returns NULL if it has none.
 bool transaction_reads_snapshot(const struct transaction *t);        // Returns true for the read concern `snapshot`.
 // Returns the write that collects the transaction's changes.
@@ -46,7 +47,7 @@ bool transactions_have_namespace(const struct node *n, const char *ns, int64_t b
 // Checks that the transaction may add a change. Fails with TransactionTooLargeForCache if it has reached the memory
 // limit alone, and with WriteConflict if all transactions together have. Can also fail with OutOfDiskSpace, and with
 // TransactionTooLarge in a router's internal transaction.
-bool transaction_has_room(struct transaction *t, struct error *err);
+[[nodiscard]] bool transaction_has_room(struct transaction *t, struct error *err);
 // Aborts the transaction when its running command finishes. Call it if a successful reply contains writeErrors.
 void transaction_fail(struct transaction *t);
 

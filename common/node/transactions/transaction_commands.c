@@ -8,7 +8,7 @@
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 
-static bool commit_changes(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
+[[nodiscard]] static bool commit_changes(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
   // If the command is interrupted, its client may already have a reply from the router (rule F1).
   if (!op_check(r->op, err) || !creations_claim(t, err)) {
     transaction_end(t, TRANSACTION_ABORTED);
@@ -21,7 +21,7 @@ static bool commit_changes(struct request *r, struct transaction *t, uint64_t *i
 }
 
 // Commits a read-only transaction. Its reads are valid only if this member is still primary in the transaction's term.
-static bool commit_reads(struct request *r, struct transaction *t, struct error *err) {
+[[nodiscard]] static bool commit_reads(struct request *r, struct transaction *t, struct error *err) {
   const struct repl *repl = t->node->repl;
   t->awaits_majority = true;
   bool ok = repl_confirm(r->op, t->node->repl, err);
@@ -40,7 +40,7 @@ static bool outcome_is_elsewhere(const struct request *r) {
 
 // Handles a commit. `time` is the commit time in a coordinator's decision, and otherwise 0. *index becomes the index of
 // the last proposed entry, and it stays 0 if there is none.
-static bool handle_commit(struct request *r, uint64_t time, uint64_t *index, struct error *err) {
+[[nodiscard]] static bool handle_commit(struct request *r, uint64_t time, uint64_t *index, struct error *err) {
   enum transaction_message m = time ? MESSAGE_DECIDED_COMMIT : MESSAGE_COMMIT;
   struct transaction *t = transaction_check_out(r, err);
   if (!t && err->code == ERR_TransactionCommitted && !outcome_is_elsewhere(r)) return true;
@@ -65,7 +65,7 @@ static bool report_as_concern_error(const struct request *r, bson_t *reply, cons
   return true;
 }
 
-static bool commit_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool commit_run(struct request *r, bson_t *reply, struct error *err) {
   uint64_t index = 0, time = 0;
   (void)doc_timestamp(r->body, "commitTimestamp", &time);
   if (!handle_commit(r, time, &index, err)) return report_as_concern_error(r, reply, err);
@@ -74,7 +74,7 @@ static bool commit_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool abort_run(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool abort_run(struct request *r, bson_t *reply, struct error *err) {
   enum transaction_message m = doc_bool(r->body, "decided", false) ? MESSAGE_DECIDED_ABORT : MESSAGE_ABORT;
   struct transaction *t = transaction_check_out(r, err);
   if (!t && !transaction_is_gone(err)) return false;

@@ -47,7 +47,7 @@ static bool add_changes(void *ctx, const void *key, size_t len, void *value) {
 }
 
 // All open transactions count, because they can commit at the same time.
-static bool fits_on_disk(const struct transaction *t, struct error *err) {
+[[nodiscard]] static bool fits_on_disk(const struct transaction *t, struct error *err) {
   size_t bytes = 0;
   if (!write_has_parts(t->write)) return true;
   map_each(t->node->own->transactions->by_lsid, add_changes, &bytes);

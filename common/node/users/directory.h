@@ -48,13 +48,14 @@ struct edit {
   struct error *err;
 };
 
-bool directory_check_name(const struct request *r, struct error *err); // directory_edit() also calls it.
+[[nodiscard]] bool directory_check_name(const struct request *r, struct error *err); // directory_edit() also calls it.
 // Waits until no other edit is running, calls `change`, and commits its writes atomically. `change` may yield until its
 // first put or delete. `fields` is the initial content of edit.fields, or NULL.
-bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,
-                    struct error *err);
+[[nodiscard]] bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,
+                                  struct error *err);
 // Stores a complete user document, unless any user is stored already, and waits for the commit. May yield.
-bool directory_store_first_user(struct operation *op, struct node *n, const bson_t *user, struct error *err);
+[[nodiscard]] bool directory_store_first_user(struct operation *op, struct node *n, const bson_t *user,
+                                              struct error *err);
 // Stores the document `old` with its fields replaced by e->fields, and then empties e->fields. `old` may be NULL.
 bool edit_put(struct edit *e, const char *ns, const bson_t *old);
 bool edit_delete(struct edit *e, const char *ns, const struct names *ids);

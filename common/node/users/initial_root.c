@@ -14,7 +14,8 @@
 
 enum { RETRY_MS = 50 };
 
-static const bson_t *make_document(struct arena *a, const char *name, const char *password, struct error *err) {
+[[nodiscard]] static const bson_t *make_document(struct arena *a, const char *name, const char *password,
+                                                 struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
   bson_t *user = arena_bson(a), *credentials = arena_bson(scratch);
   const char *id = arena_printf(scratch, "admin.%s", name);

@@ -10,7 +10,7 @@
 
 // Reads the two variables and removes them from the environment. Does nothing more if they are not set or if a user is
 // stored. Call it after node_start() and before any yield. Fails with BadValue if the name or the password is invalid.
-bool initial_root_start(struct node *n, struct error *err);
+[[nodiscard]] bool initial_root_start(struct node *n, struct error *err);
 
 // Returns the user's document, which lives as long as the node, or NULL if the user is not pending. Does not yield.
 const bson_t *initial_root_pending(struct node *n);

@@ -9,7 +9,7 @@
 
 // --- passwords ---
 
-static bool wanted_mechanisms(const bson_t *command, bool wanted[SCRAM_HASHES], struct error *err) {
+[[nodiscard]] static bool wanted_mechanisms(const bson_t *command, bool wanted[SCRAM_HASHES], struct error *err) {
   bson_t list;
   enum scram_hash hash;
   bool given = doc_doc(command, "mechanisms", &list);
@@ -34,7 +34,7 @@ static void derive(void *arg) {
 }
 
 // Appends `credentials`, if the command has a password. May yield.
-static bool take_password(struct request *r, bson_t *fields, struct error *err) {
+[[nodiscard]] static bool take_password(struct request *r, bson_t *fields, struct error *err) {
   struct arena *a = r->op->arena;
   const char *password;
   bool wanted[SCRAM_HASHES], digested = !doc_bool(r->body, "digestPassword", true);

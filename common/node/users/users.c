@@ -94,8 +94,8 @@ typedef const bson_t *describer(struct operation *op, struct node *n, struct are
 // Describes a user or role consistently. Reading many roles yields, and parts from before and after a change could add
 // up to privileges that were never granted together. The read is therefore repeated until no entry was applied during
 // it, or until it gives the same result twice.
-static bool describe_steadily(struct operation *op, struct node *n, struct arena *a, describer *describe,
-                              const char *id, struct shown shown, const bson_t **out, struct error *err) {
+[[nodiscard]] static bool describe_steadily(struct operation *op, struct node *n, struct arena *a, describer *describe,
+                                            const char *id, struct shown shown, const bson_t **out, struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   *out = NULL;
   for (bool steady = false; !steady; arena_reset(scratch)) {
@@ -110,8 +110,8 @@ static bool describe_steadily(struct operation *op, struct node *n, struct arena
 
 // --- the commands ---
 
-static bool append_all(struct request *r, const struct names *ids, describer *describe, const char *field,
-                       bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_all(struct request *r, const struct names *ids, describer *describe, const char *field,
+                                     bson_t *reply, struct error *err) {
   struct arena *scratch = arena_child(r->op->arena);
   bson_t given;
   struct bson_array array = {.bson = arena_bson(r->op->arena)};
@@ -167,12 +167,13 @@ const struct command node_user_commands[] = {
 
 // --- for access control ---
 
-static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
+[[nodiscard]] static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user,
+                                    struct error *err) {
   struct shown all = {.credentials = true, .privileges = true, .restrictions = true};
   return describe_steadily(op, daemon, op->arena, describe_user, id, all, user, err);
 }
 
-static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
+[[nodiscard]] static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
   const bson_t *all = arena_bson(op->arena), *one;
   *any = initial_root_pending(daemon) || local_find_one(daemon, op->arena, USERS_NS, all, &one) ||
          local_find_one(daemon, op->arena, ROLES_NS, all, &one);

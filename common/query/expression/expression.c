@@ -31,7 +31,7 @@ struct let_limit {
   struct budget *outer;
 };
 
-static bool limit_let(struct budget *b, struct error *err) {
+[[nodiscard]] static bool limit_let(struct budget *b, struct error *err) {
   struct let_limit *limit = b->ctx;
   limit->spent += BUDGET_ROUND - b->left;
   unsigned before = budget_ticks;
@@ -41,7 +41,7 @@ static bool limit_let(struct budget *b, struct error *err) {
          error_set(err, ERR_ExceededMemoryLimit, "the expressions of 'let' are too much work");
 }
 
-static bool leave_unfolded(struct budget *b, struct error *err) {
+[[nodiscard]] static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 

@@ -26,7 +26,7 @@ static const struct unit_line {
     {"millisecond", 0, 1},
 };
 
-static bool unit_named(struct error *err, const char *op, const bson_value_t *v, enum unit *out) {
+[[nodiscard]] static bool unit_named(struct error *err, const char *op, const bson_value_t *v, enum unit *out) {
   if (!value_is_string(v)) {
     return error_set(err, 5439013, "%s requires 'unit' to be a string, but got %s", op, type_name(v->value_type));
   }
@@ -48,7 +48,7 @@ static const char *const WEEKDAYS[] = {"sunday", "monday", "tuesday", "wednesday
 enum { BIN_SIZE = 2, START_OF_WEEK = 4 }; // the positions of these arguments
 
 // Parses the name of a weekday, given in full or by its first three letters.
-static bool weekday_named(struct error *err, const char *op, const bson_value_t *v, int *out) {
+[[nodiscard]] static bool weekday_named(struct error *err, const char *op, const bson_value_t *v, int *out) {
   if (!value_is_string(v))
     return error_set(err, 5439015, "%s requires 'startOfWeek' to be a string, but got %s", op,
                      type_name(v->value_type));
@@ -66,7 +66,7 @@ static bool week_start(const struct expr_call *c, enum unit unit, int *out) {
          weekday_named(c->v->err, c->e->op->name, &c->args[START_OF_WEEK], out);
 }
 
-static bool bin_size_of(struct error *err, struct arena *a, const bson_value_t *v, int64_t *out) {
+[[nodiscard]] static bool bin_size_of(struct error *err, struct arena *a, const bson_value_t *v, int64_t *out) {
   if (!value_is_number(v) || !value_is_integral(v, out)) {
     return error_set(err, 5439017,
                      "$dateTrunc requires 'binSize' to be a 64-bit integer, but got value '%s' of type %s",

@@ -216,7 +216,7 @@ static int64_t or_zero(int v) {
   return v < 0 ? 0 : v;
 }
 
-static bool read_date(const char *text, const char *format, int64_t *ms, bool *zone, struct error *err) {
+[[nodiscard]] static bool read_date(const char *text, const char *format, int64_t *ms, bool *zone, struct error *err) {
   if (!format) {
     return date_parse(text, ms, zone) || error_set(err, ERR_ConversionFailure, "Error parsing date string '%s'", text);
   }
@@ -241,8 +241,8 @@ static bool read_date(const char *text, const char *format, int64_t *ms, bool *z
 enum { DATE_STRING, FORMAT, TIMEZONE, ON_NULL, ON_ERROR };
 
 // Parses a string as a date. `zone` comes from the timezone argument.
-static bool date_of_string(struct evaluation *v, const bson_value_t *text, const char *format,
-                           const struct date_zone *zone, int64_t *ms, struct error *err) {
+[[nodiscard]] static bool date_of_string(struct evaluation *v, const bson_value_t *text, const char *format,
+                                         const struct date_zone *zone, int64_t *ms, struct error *err) {
   bool told = false;
   if (!value_is_string(text)) {
     return error_set(err, ERR_ConversionFailure,

@@ -7,8 +7,9 @@
 
 enum { ARG_INPUT, ARG_REGEX, ARG_OPTIONS };
 
-static bool pattern_of(struct error *err, const char *name, const bson_value_t *regex, const bson_value_t *options,
-                       const char **pattern, size_t *len, const char **flags) {
+[[nodiscard]] static bool pattern_of(struct error *err, const char *name, const bson_value_t *regex,
+                                     const bson_value_t *options, const char **pattern, size_t *len,
+                                     const char **flags) {
   *flags = "";
   if (regex->value_type == BSON_TYPE_REGEX) {
     *pattern = regex->value.v_regex.regex;
@@ -32,8 +33,8 @@ static bool pattern_of(struct error *err, const char *name, const bson_value_t *
 }
 
 // Compiles the pattern. An invalid pattern has a different error code here than in a filter.
-static struct regex *compile(struct arena *a, const char *name, const char *pattern, size_t len, const char *flags,
-                             struct error *err) {
+[[nodiscard]] static struct regex *compile(struct arena *a, const char *name, const char *pattern, size_t len,
+                                           const char *flags, struct error *err) {
   struct regex *regex = regex_compile(a, pattern, len, flags, err);
   if (!regex && err && err->code == 51091) {
     err->code = 51111;

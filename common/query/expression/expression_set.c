@@ -190,7 +190,7 @@ static bool is_subset(const bson_value_t *array, struct array_view *of) {
   return true;
 }
 
-static bool subset_takes(struct error *err, int code, const char *which, const bson_value_t *v) {
+[[nodiscard]] static bool subset_takes(struct error *err, int code, const char *which, const bson_value_t *v) {
   return value_is_array(v) ||
          error_set(err, code, "both operands of $setIsSubset must be arrays. %s argument is of type: %s", which,
                    name_of(v));
@@ -213,7 +213,7 @@ static bool call_set_is_subset(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
-static bool not_all_arrays(struct error *err, int code, size_t i, const bson_value_t *v) {
+[[nodiscard]] static bool not_all_arrays(struct error *err, int code, size_t i, const bson_value_t *v) {
   return error_set(err, code, "All operands of $setEquals must be arrays. %zu-th argument is of type: %s", i + 1,
                    name_of(v));
 }

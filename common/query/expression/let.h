@@ -5,7 +5,7 @@
 #include "common/base/budget.h"
 
 // Like let_evaluate(), but yields if `outer` does. The time of other commands does not count towards the limit.
-bool let_evaluate_within(struct arena *a, const bson_t *let, struct budget *outer, const bson_t **values,
-                         struct error *err);
+[[nodiscard]] bool let_evaluate_within(struct arena *a, const bson_t *let, struct budget *outer, const bson_t **values,
+                                       struct error *err);
 
 #endif

@@ -10,6 +10,6 @@
 
 // Fails with BadValue if the geometry has too many vertices, rings or overlapping edges. Does not validate it. Takes
 // time O(n log n) for n vertices, and records the expected work of S2 with budget_owe().
-bool geometry_check_complexity(const bson_value_t *geometry, struct error *err);
+[[nodiscard]] bool geometry_check_complexity(const bson_value_t *geometry, struct error *err);
 
 #endif

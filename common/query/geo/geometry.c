@@ -16,7 +16,7 @@ static bool holds_fields(const bson_value_t *v) {
 
 // --- positions ---
 
-static bool read_position(const bson_value_t *v, struct lnglat *out, struct error *err) {
+[[nodiscard]] static bool read_position(const bson_value_t *v, struct lnglat *out, struct error *err) {
   if (!holds_fields(v)) {
     return error_set(err, ERR_BadValue, "Point must be an array or object, instead got type %s",
                      value_is_missing(v) ? "missing" : type_name(v->value_type));
@@ -24,14 +24,14 @@ static bool read_position(const bson_value_t *v, struct lnglat *out, struct erro
   return position_of(v, out) || error_set(err, ERR_BadValue, "Point must only contain numeric elements");
 }
 
-static bool read_place(const bson_value_t *v, struct lnglat *out, struct error *err) {
+[[nodiscard]] static bool read_place(const bson_value_t *v, struct lnglat *out, struct error *err) {
   return read_position(v, out, err) &&
          (position_on_earth(*out) ||
           error_set(err, ERR_BadValue, "Longitude/latitude is out of bounds, lng: %g lat: %g", out->lng, out->lat));
 }
 
-static bool read_places(struct arena *a, const bson_value_t *v, const char *what, struct lnglat **out, size_t *n,
-                        struct error *err) {
+[[nodiscard]] static bool read_places(struct arena *a, const bson_value_t *v, const char *what, struct lnglat **out,
+                                      size_t *n, struct error *err) {
   *n = 0;
   if (!value_is_array(v)) return error_set(err, ERR_BadValue, "%s coordinates must be an array", what);
   *out = arena_alloc(a, value_count(v) * sizeof **out);
@@ -200,7 +200,7 @@ static bool is_pair(const bson_value_t *v) {
   return value_is_array(v) || (value_is_doc(v) && value_iter(v, &it) && bson_iter_next(&it) && iter_is_number(&it));
 }
 
-static bool read_pair(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool read_pair(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
   *out = (struct geometry){.kind = GEOMETRY_POINT, .flat = true};
   if (!read_position(v, &out->at, err)) return false;
   if (!position_on_earth(out->at)) return true;
@@ -209,7 +209,7 @@ static bool read_pair(struct arena *a, const bson_value_t *v, struct geometry *o
   return true;
 }
 
-static bool read_either(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool read_either(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
   if (is_pair(v)) return read_pair(a, v, out, err);
   *out = (struct geometry){.kind = GEOMETRY_SHAPE, .shape = new_shape(a)};
   struct reader r = {.arena = a, .out = out, .err = err};
@@ -247,7 +247,7 @@ static bool nth(const bson_value_t *v, size_t n, bson_value_t *out) {
   return false;
 }
 
-static bool ask_box(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool ask_box(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
   bson_value_t one, other;
   struct lnglat p, q;
   nth(v, 0, &one);
@@ -259,7 +259,7 @@ static bool ask_box(struct arena *a, const bson_value_t *v, struct geometry *out
   return true;
 }
 
-static bool ask_polygon(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool ask_polygon(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
   out->kind = GEOMETRY_POLYGON;
   out->corners = arena_alloc(a, value_count(v) * sizeof *out->corners);
   for (bson_iter_t it = value_elements(v); bson_iter_next(&it);) {
@@ -269,7 +269,7 @@ static bool ask_polygon(struct arena *a, const bson_value_t *v, struct geometry 
          error_set(err, ERR_BadValue, "Polygon must have at least 3 points, instead got %zu vertices", out->n);
 }
 
-static bool read_circle(const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool read_circle(const bson_value_t *v, struct geometry *out, struct error *err) {
   bson_value_t centre, radius, more;
   nth(v, 0, &centre);
   if (!read_position(&centre, &out->at, err)) return false;
@@ -281,12 +281,13 @@ static bool read_circle(const bson_value_t *v, struct geometry *out, struct erro
          error_set(err, ERR_BadValue, "Only 2 fields allowed for circular region, but more were provided");
 }
 
-static bool ask_center(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool ask_center(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
   out->kind = GEOMETRY_CIRCLE;
   return read_circle(v, out, err);
 }
 
-static bool ask_center_sphere(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool ask_center_sphere(struct arena *a, const bson_value_t *v, struct geometry *out,
+                                            struct error *err) {
   *out = (struct geometry){.kind = GEOMETRY_SHAPE, .has_area = true, .cap = true};
   if (!read_circle(v, out, err)) return false;
   if (!position_on_earth(out->at))
@@ -297,7 +298,8 @@ static bool ask_center_sphere(struct arena *a, const bson_value_t *v, struct geo
   return true;
 }
 
-static bool ask_geometry(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
+[[nodiscard]] static bool ask_geometry(struct arena *a, const bson_value_t *v, struct geometry *out,
+                                       struct error *err) {
   return geometry_check_complexity(v, err) && read_either(a, v, out, err);
 }
 

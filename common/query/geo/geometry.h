@@ -26,13 +26,15 @@ struct geometry {
 };
 
 // Parses the value of a document's field. Fails with BadValue. The result is allocated from `a`.
-bool geometry_stored(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err);
+[[nodiscard]] bool geometry_stored(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err);
 // Parses the shape of a query such as {$geoWithin: {$geometry: ...}}. `name` is $geometry, $box, $polygon, $center or
 // $centerSphere.
-bool geometry_asked(struct arena *a, const char *name, const bson_value_t *v, struct geometry *out, struct error *err);
+[[nodiscard]] bool geometry_asked(struct arena *a, const char *name, const bson_value_t *v, struct geometry *out,
+                                  struct error *err);
 // Parses the point of a $near. A coordinate pair may have the maximum distance as a third number, which is stored in
 // *more. If `more` is NULL, a third number is an error.
-bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out, double *more, struct error *err);
+[[nodiscard]] bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out, double *more,
+                                  struct error *err);
 
 // Parsing a larger geometry takes more than a millisecond or two, so it is done in the thread pool where possible.
 enum { GEOMETRY_LARGE = 40000 }; // bytes

@@ -19,7 +19,8 @@ bool near_is(const bson_value_t *operators) {
          (BSON_ITER_HOLDS_DOCUMENT(&it) || BSON_ITER_HOLDS_ARRAY(&it));
 }
 
-static bool read_limit(const bson_iter_t *at, int32_t no_number, int32_t negative, double *out, struct error *err) {
+[[nodiscard]] static bool read_limit(const bson_iter_t *at, int32_t no_number, int32_t negative, double *out,
+                                     struct error *err) {
   bson_iter_t it = *at;
   const char *name = bson_iter_key(&it);
   if (!iter_is_number(&it)) return error_set(err, no_number, "%s must be a number", name);
@@ -28,8 +29,8 @@ static bool read_limit(const bson_iter_t *at, int32_t no_number, int32_t negativ
 }
 
 // Parses the legacy form {$near: [1, 2, maximum distance], $minDistance: 1, $maxDistance: 5}.
-static bool read_pairs(struct arena *a, const bson_value_t *operators, struct geometry *from, struct near *out,
-                       struct error *err) {
+[[nodiscard]] static bool read_pairs(struct arena *a, const bson_value_t *operators, struct geometry *from,
+                                     struct near *out, struct error *err) {
   for (bson_iter_t it = value_elements(operators); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (is_operator(name)) {
@@ -47,8 +48,8 @@ static bool read_pairs(struct arena *a, const bson_value_t *operators, struct ge
 }
 
 // Parses the form {$near: {$geometry: {...}, $minDistance: 1, $maxDistance: 5}}.
-static bool read_geometry(struct arena *a, const bson_value_t *operators, struct geometry *from, struct near *out,
-                          struct error *err) {
+[[nodiscard]] static bool read_geometry(struct arena *a, const bson_value_t *operators, struct geometry *from,
+                                        struct near *out, struct error *err) {
   bool found = false;
   bson_iter_t it = value_elements(operators);
   bson_iter_next(&it);

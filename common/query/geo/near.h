@@ -16,7 +16,8 @@ struct near {
 bool near_is(const bson_value_t *operators);
 // Parses operators such as {$near: [1, 2], $maxDistance: 5} or {$nearSphere: {$geometry: {...}, $minDistance: 5}}.
 // `path` is not copied.
-bool near_parse(struct arena *a, const char *path, const bson_value_t *operators, struct near *out, struct error *err);
+[[nodiscard]] bool near_parse(struct arena *a, const char *path, const bson_value_t *operators, struct near *out,
+                              struct error *err);
 
 // Computes the distance from the point to the nearest of the document's geometries at the path, and sets *place to that
 // geometry unless `place` is NULL. Returns false if the document has no geometry there, or none that can be projected

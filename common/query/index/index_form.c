@@ -13,8 +13,8 @@
 #include "common/query/index/wildcard.h"
 #include "common/query/regex.h"
 
-static bool field_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                       struct error *err) {
+[[nodiscard]] static bool field_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                     struct index_keys *out, struct error *err) {
   return index_keys_add_fields(a, f->collation, f->pattern, doc, out, err);
 }
 
@@ -56,7 +56,7 @@ const char *index_summary(struct arena *a, const bson_t *pattern) {
   return arena_printf(a, "IXSCAN {%s }", buf_str(&fields));
 }
 
-static bool read_form(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
+[[nodiscard]] static bool read_form(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
   const char *word;
   bson_t *pattern = arena_alloc(a, sizeof *pattern), filter;
   if (!doc_doc(spec, "key", pattern)) pattern = arena_bson(a);
@@ -84,16 +84,16 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   return ok;
 }
 
-static bool add_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                                struct error *err) {
+[[nodiscard]] static bool add_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                              struct index_keys *out, struct error *err) {
   if (!f->type) return true;
   if (!f->type->keys(a, f, doc, out, err)) return false;
   if (f->sparse && out->all_missing) *out = (struct index_keys){.all_missing = true};
   return true;
 }
 
-static bool add_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                     struct error *err) {
+[[nodiscard]] static bool add_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                   struct index_keys *out, struct error *err) {
   bool passes = !f->partial || (!f->regex_filter && match_doc(f->partial, doc));
   // An earlier release can have stored a document on which a search fails. A ready index omits it.
   if (f->regex_filter && !regex_filter_test(f->regex_filter, doc, &passes, out->unlimited ? NULL : err))

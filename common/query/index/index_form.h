@@ -58,16 +58,16 @@ const char *index_summary(struct arena *a, const bson_t *pattern);
 // usable even then, and it lacks only that part. Callers therefore discard the result for a stored index: its
 // specification was checked when the index was created, and a member must keep applying its log. The result depends
 // only on the specification, and not on an interruption or a memory limit.
-bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err);
+[[nodiscard]] bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err);
 
 // Computes the keys of a document. There are none if a partial or sparse index omits it. Fails with one of the codes of
 // index_form_refuses_with(). If the form has a `regex_filter`, the caller should have decided the document ahead.
-bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                     struct error *err);
+[[nodiscard]] bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                   struct index_keys *out, struct error *err);
 // Works like index_form_keys() with the lower limit *allowance, and subtracts the size of the keys from it. A single key
 // of an ordinary index does not count. out->bytes has no meaning afterwards.
-bool index_form_keys_within(struct arena *a, const struct index_form *f, const bson_t *doc, size_t *allowance,
-                            struct index_keys *out, struct error *err);
+[[nodiscard]] bool index_form_keys_within(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                          size_t *allowance, struct index_keys *out, struct error *err);
 // Works like index_form_keys(), but ignores the partial filter and reports no error. `most_bytes` limits the keys like
 // the allowance of index_form_keys_within(). If they exceed it, out->bytes is above INDEX_KEYS_MAX_BYTES.
 bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, size_t most_bytes,
@@ -76,8 +76,8 @@ bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, con
 bool index_form_is_thread_safe(const struct index_form *f);
 // Makes the keys of a document that a ready index already has. INDEX_KEYS_MAX_BYTES does not apply, because the
 // document was either checked when it was written, or stored by a version without that limit.
-bool index_form_stored_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                            struct error *err);
+[[nodiscard]] bool index_form_stored_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                          struct index_keys *out, struct error *err);
 // Reports cheaply whether the keys of a document can exceed INDEX_KEYS_MAX_BYTES.
 bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc);
 // Returns false if the keys of the document can certainly be computed, and index_form_takes() accepts it. This is cheaper
@@ -94,6 +94,6 @@ bool index_form_is_of_values(const struct index_form *f);
 // Returns true if the error code is one with which index_form_keys() or index_form_takes() rejects a document. Errors
 // with other causes have other codes.
 bool index_form_refuses_with(int32_t code);
-bool index_form_takes(const struct index_form *f, const bson_t *doc, struct error *err);
+[[nodiscard]] bool index_form_takes(const struct index_form *f, const bson_t *doc, struct error *err);
 
 #endif

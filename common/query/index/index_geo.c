@@ -27,8 +27,8 @@ static void add_value(struct arena *a, struct values *to, const bson_value_t *v,
 }
 
 // Builds one key for each combination of the fields' values.
-static bool combine(struct arena *a, const struct values *fields, size_t n_fields, struct index_keys *out,
-                    struct error *err) {
+[[nodiscard]] static bool combine(struct arena *a, const struct values *fields, size_t n_fields, struct index_keys *out,
+                                  struct error *err) {
   size_t n = 1;
   for (size_t i = 0; i < n_fields; i++) {
     if (ckd_mul(&n, n, fields[i].n) || n > MAX_KEYS)
@@ -173,8 +173,9 @@ static bool add_places(void *ctx, const bson_value_t *v) {
 
 // --- code for both types ---
 
-static bool keys_with(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                      bool (*geometry)(void *ctx, const bson_value_t *v), struct error *err) {
+[[nodiscard]] static bool keys_with(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                    struct index_keys *out, bool (*geometry)(void *ctx, const bson_value_t *v),
+                                    struct error *err) {
   size_t n = 0;
   struct values *fields = arena_zalloc(a, bson_count_keys(f->pattern) * sizeof *fields);
   bool any = false;
@@ -193,8 +194,8 @@ static bool keys_with(struct arena *a, const struct index_form *f, const bson_t 
   return !any || combine(a, fields, n, out, err);
 }
 
-static bool sphere_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                        struct error *err) {
+[[nodiscard]] static bool sphere_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                      struct index_keys *out, struct error *err) {
   return keys_with(a, f, doc, out, add_cells, err);
 }
 
@@ -211,7 +212,7 @@ static bool check_large(void *ctx, const bson_value_t *v) {
   return error_set(c->err, INDEX_NO_GEOMETRY, "Can't extract geo keys:  %s", why.message);
 }
 
-static bool sphere_takes(const bson_t *pattern, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool sphere_takes(const bson_t *pattern, const bson_t *doc, struct error *err) {
   if (doc->len <= GEOMETRY_LARGE) return true;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct check c = {a, err};
@@ -221,8 +222,8 @@ static bool sphere_takes(const bson_t *pattern, const bson_t *doc, struct error 
   return true;
 }
 
-static bool plane_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                       struct error *err) {
+[[nodiscard]] static bool plane_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                     struct index_keys *out, struct error *err) {
   return keys_with(a, f, doc, out, add_places, err);
 }
 
@@ -230,13 +231,14 @@ static bool geo_untouched(const struct index_form *f, const bson_t *before, cons
   return index_fields_same(f->pattern, before, after);
 }
 
-static bool take_number(const bson_t *spec, const char *name, bson_value_t *v, bool *there, struct error *err) {
+[[nodiscard]] static bool take_number(const bson_t *spec, const char *name, bson_value_t *v, bool *there,
+                                      struct error *err) {
   *there = doc_value(spec, name, v);
   return !*there || value_is_number(v) || error_set(err, ERR_TypeMismatch, "The field '%s' must be a number", name);
 }
 
 // The levels are validated and reported, but they do not change the keys.
-static bool take_levels(const bson_t *spec, bson_t *made, struct error *err) {
+[[nodiscard]] static bool take_levels(const bson_t *spec, bson_t *made, struct error *err) {
   enum { LAST_LEVEL = 30, ERR_TOO_COARSE = 16747, ERR_TOO_FINE = 16748, ERR_REVERSED = 16749 };
   bson_value_t coarsest, finest;
   bool has_coarsest, has_finest;
@@ -252,7 +254,7 @@ static bool take_levels(const bson_t *spec, bson_t *made, struct error *err) {
   return true;
 }
 
-static bool complete_sphere(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
+[[nodiscard]] static bool complete_sphere(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   bson_value_t v;
   bool there;
   if (!take_number(spec, "2dsphereIndexVersion", &v, &there, err)) return false;
@@ -266,7 +268,7 @@ static bool complete_sphere(struct arena *a, const bson_t *spec, bson_t *made, s
   return take_levels(spec, made, err);
 }
 
-static bool complete_plane(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
+[[nodiscard]] static bool complete_plane(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   bson_value_t bits, min, max;
   bool has_bits, has_min, has_max;
   bson_iter_t it;
@@ -294,7 +296,7 @@ static bool complete_plane(struct arena *a, const bson_t *spec, bson_t *made, st
   return true;
 }
 
-static bool open_plane(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err) {
+[[nodiscard]] static bool open_plane(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err) {
   struct plane *p = arena_alloc(a, sizeof *p);
   *p = (struct plane){doc_double(spec, "min", -180), doc_double(spec, "max", 180)};
   form->state = p;
@@ -302,7 +304,7 @@ static bool open_plane(struct arena *a, const bson_t *spec, struct index_form *f
   return true;
 }
 
-static bool open_sphere(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err) {
+[[nodiscard]] static bool open_sphere(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err) {
   form->sparse = true;
   return true;
 }

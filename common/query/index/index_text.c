@@ -13,7 +13,7 @@ enum { MOST_WEIGHT = 100000, NEWEST_VERSION = 3 };
 
 // --- the specification ---
 
-static const bson_t *stored_key(struct arena *a, const bson_t *key, struct error *err) {
+[[nodiscard]] static const bson_t *stored_key(struct arena *a, const bson_t *key, struct error *err) {
   bson_t *out = arena_bson(a);
   enum { BEFORE, WITHIN, BEHIND } at = BEFORE;
   if (doc_has(key, "_fts")) return key;
@@ -31,7 +31,7 @@ static const bson_t *stored_key(struct arena *a, const bson_t *key, struct error
   return out;
 }
 
-static bool add_weight(bson_t *weights, const char *path, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_weight(bson_t *weights, const char *path, const bson_value_t *v, struct error *err) {
   if (!value_is_number(v)) return error_set(err, ERR_CannotCreateIndex, "weight for text index needs numeric type");
   double weight = value_double(v);
   if (!(weight > 0 && weight < MOST_WEIGHT))
@@ -51,7 +51,7 @@ static int by_path(const void *a, const void *b) {
 }
 
 // Appends the given weights, and the weight 1 for the other text fields of the key pattern, sorted by path.
-static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
+[[nodiscard]] static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   bson_t given, *all = arena_bson(a);
   bson_value_t one = value_int32(1);
   const char *word = doc_str(spec, "weights", NULL);
@@ -81,7 +81,7 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
   return true;
 }
 
-static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
+[[nodiscard]] static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   const char *language = doc_str(spec, "default_language", "english");
   const char *field = doc_str(spec, "language_override", "language");
   int64_t version = doc_i64(spec, "textIndexVersion", NEWEST_VERSION);
@@ -99,7 +99,7 @@ static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct e
   return true;
 }
 
-static bool open_text(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err) {
+[[nodiscard]] static bool open_text(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err) {
   form->state = text_fields_read(a, spec);
   form->sparse = true;
   return true;
@@ -114,8 +114,8 @@ struct key_field {
 };
 
 // Resolves the fields of the pattern once for all words of a document.
-static bool read_fields(struct arena *a, const bson_t *pattern, const bson_t *doc, struct key_field **out, size_t *n,
-                        struct error *err) {
+[[nodiscard]] static bool read_fields(struct arena *a, const bson_t *pattern, const bson_t *doc, struct key_field **out,
+                                      size_t *n, struct error *err) {
   size_t cap = 0;
   for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     const char *path = bson_iter_key(&it);
@@ -142,8 +142,8 @@ static void append_field(const struct key_field *field, const struct text_word *
   key_append(key, &v, field->descending);
 }
 
-static bool text_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                      struct error *err) {
+[[nodiscard]] static bool text_keys(struct arena *a, const struct index_form *f, const bson_t *doc,
+                                    struct index_keys *out, struct error *err) {
   struct text_word *words;
   size_t n;
   if (!text_words(f->state, a, doc, &words, &n, err)) return false;

@@ -192,12 +192,12 @@ static enum verdict evaluate(const struct match *m, const bson_t *doc, struct bu
   return v;
 }
 
-static bool look_and_breathe(struct budget *b, struct error *err) {
+[[nodiscard]] static bool look_and_breathe(struct budget *b, struct error *err) {
   breath_pause_if_due();
   return true;
 }
 
-static bool look_at_clock(struct budget *b, struct error *err) {
+[[nodiscard]] static bool look_at_clock(struct budget *b, struct error *err) {
   const int64_t *start_us = b->ctx;
   return clock_mono_us() - *start_us < ATTEMPT_US || error_set(err, ERR_Interrupted, "the attempt has ended");
 }
@@ -263,7 +263,7 @@ bool filter_job_check(const struct filter_job *job, struct error *err) {
                    "The filter of a partial index needs more than %d seconds for a document", LIMIT_SECONDS);
 }
 
-static bool look_from_job(struct budget *b, struct error *err) {
+[[nodiscard]] static bool look_from_job(struct budget *b, struct error *err) {
   struct filter_job *job = b->ctx;
   job->ticks += budget_ticks - job->resumed_at;
   if (job->limit == FILTER_LIMITED && job->ticks >= LIMIT_SECONDS * 1000 / BUDGET_TICK_MS)

@@ -27,7 +27,7 @@ bool regex_filters_exist(void); // Returns true if the process has any such filt
 
 // Sets *matches. Fails with CannotBuildIndexKeys, and sets *matches to false, if a search exceeds PCRE2's limits. If the
 // document is not decided, the call takes unlimited time, during which it pauses (common/base/breath.h).
-bool regex_filter_test(const struct regex_filter *f, const bson_t *doc, bool *matches, struct error *err);
+[[nodiscard]] bool regex_filter_test(const struct regex_filter *f, const bson_t *doc, bool *matches, struct error *err);
 // Returns true if two versions of a document are equal in all fields that the filter names.
 bool regex_filter_untouched(const struct regex_filter *f, const bson_t *before, const bson_t *after);
 
@@ -43,12 +43,12 @@ enum filter_limit { FILTER_UNLIMITED, FILTER_LIMITED };
 struct filter_job *filter_job_new(struct arena *a, const struct regex_filter *f, const bson_t *doc,
                                   enum filter_limit limit);
 // Fails with CannotBuildIndexKeys if the job is limited, and an equal job has recently exceeded the limit.
-bool filter_job_check(const struct filter_job *job, struct error *err);
+[[nodiscard]] bool filter_job_check(const struct filter_job *job, struct error *err);
 // Decides the job's document, and may yield through `b`. Fails with the budget's error or as filter_job_check() does.
-bool filter_job_run(struct filter_job *job, struct budget *b, struct error *err);
+[[nodiscard]] bool filter_job_run(struct filter_job *job, struct budget *b, struct error *err);
 // Creates and runs a job if necessary, and then lets `b` yield. Uses neither `f` nor `doc` after the first yield.
-bool regex_filter_decide(const struct regex_filter *f, const bson_t *doc, enum filter_limit limit, struct budget *b,
-                         struct error *err);
+[[nodiscard]] bool regex_filter_decide(const struct regex_filter *f, const bson_t *doc, enum filter_limit limit,
+                                       struct budget *b, struct error *err);
 
 // The cache keeps at least the 65,536 most recently used verdicts. It discards none while `keep` is true.
 void regex_filter_keep_verdicts(bool keep);

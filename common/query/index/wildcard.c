@@ -93,7 +93,7 @@ static void read_projection(struct arena *a, const bson_t *spec, struct wildcard
   if (w->n) qsort(w->paths, w->n, sizeof *w->paths, compare_chosen);
 }
 
-static bool read_spec(struct arena *a, const bson_t *spec, struct index_form *f, struct error *err) {
+[[nodiscard]] static bool read_spec(struct arena *a, const bson_t *spec, struct index_form *f, struct error *err) {
   struct wildcard *w = arena_zalloc(a, sizeof *w);
   bson_t *before = arena_bson(a), *after = arena_bson(a);
   for (bson_iter_t it = doc_iter(f->pattern); bson_iter_next(&it);) {
@@ -183,7 +183,7 @@ static bool add_document(struct extraction *x, const bson_t *doc) {
 }
 
 // Rejects an array in the pattern's other fields, because each element would need a key for each value of the document.
-static bool no_arrays(struct arena *a, const bson_t *pattern, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool no_arrays(struct arena *a, const bson_t *pattern, const bson_t *doc, struct error *err) {
   for (bson_iter_t it = doc_iter(pattern); bson_iter_next(&it);) {
     bson_t *one = arena_bson(a);
     struct index_keys own;
@@ -196,16 +196,16 @@ static bool no_arrays(struct arena *a, const bson_t *pattern, const bson_t *doc,
   return true;
 }
 
-static bool keys_beside(struct extraction *x, const bson_t *pattern, const bson_t *doc, struct index_keys *out,
-                        struct error *err) {
+[[nodiscard]] static bool keys_beside(struct extraction *x, const bson_t *pattern, const bson_t *doc,
+                                      struct index_keys *out, struct error *err) {
   if (bson_empty(pattern)) return true;
   *out = (struct index_keys){0};
   if (!index_keys_by(x->arena, x->form->collation, pattern, doc, out, err)) return false;
   return !out->multikey || no_arrays(x->arena, pattern, doc, err);
 }
 
-static bool keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                 struct error *err) {
+[[nodiscard]] static bool keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                               struct error *err) {
   struct key none = {.data = (const uint8_t *)""};
   struct extraction x = {.arena = a,
                          .form = f,
@@ -230,13 +230,14 @@ static bool keys(struct arena *a, const struct index_form *f, const bson_t *doc,
 
 // --- specs ---
 
-static bool not_with(const bson_t *spec, const char *option, struct error *err) {
+[[nodiscard]] static bool not_with(const bson_t *spec, const char *option, struct error *err) {
   return !doc_bool(spec, option, false) ||
          error_set(err, ERR_CannotCreateIndex, "Index type 'wildcard' does not support the '%s' option", option);
 }
 
 // Checks that the wildcard projection selects none of the pattern's other fields.
-static bool check_others(struct arena *a, const bson_t *key, const bson_t *projection, struct error *err) {
+[[nodiscard]] static bool check_others(struct arena *a, const bson_t *key, const bson_t *projection,
+                                       struct error *err) {
   struct wildcard w = {.below = ""};
   add_paths(a, &w, "", projection);
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
@@ -259,8 +260,8 @@ static bool check_others(struct arena *a, const bson_t *key, const bson_t *proje
   return true;
 }
 
-static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *key, const char *field,
-                             struct error *err) {
+[[nodiscard]] static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *key, const char *field,
+                                           struct error *err) {
   bson_iter_t it;
   bool compound = bson_count_keys(key) > 1, all = !strcmp(field, "$**");
   if (!doc_get(spec, "wildcardProjection", &it))
@@ -286,7 +287,7 @@ static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *
 }
 
 // Returns the name of the pattern's wildcard field. There must be exactly one, and no other field may lie below it.
-static const char *check_fields(struct arena *a, const bson_t *key, struct error *err) {
+[[nodiscard]] static const char *check_fields(struct arena *a, const bson_t *key, struct error *err) {
   const char *wild = NULL;
   for (bson_iter_t it = doc_iter(key); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it))
@@ -309,7 +310,7 @@ static const char *check_fields(struct arena *a, const bson_t *key, struct error
   return wild;
 }
 
-static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
+[[nodiscard]] static bool complete(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   static const char *const refused[] = {"unique", "sparse", "prepareUnique"};
   bson_t key;
   if (!doc_doc(spec, "key", &key)) return true;

@@ -16,8 +16,8 @@ struct implied_options {
 // Returns a filter in `a` that consists of $and, $or, $in, $alwaysFalse and comparisons of fields with constants. It is empty
 // if the expression implies nothing. Its ranges must be read across types, as expressions compare, and they say nothing
 // about a path that contains an array. Returns NULL if the callback or the budget fails, and yields only through them.
-const bson_t *implied_filter(struct arena *a, const bson_value_t *expression, const struct implied_options *o,
-                             struct error *err);
+[[nodiscard]] const bson_t *implied_filter(struct arena *a, const bson_value_t *expression,
+                                           const struct implied_options *o, struct error *err);
 
 // Returns whether implied_filter() uses comparisons with this operator, such as "$lt".
 bool implied_uses_operator(const char *name);
@@ -25,8 +25,8 @@ bool implied_uses_operator(const char *name);
 bool implied_reads_document(const bson_value_t *expression);
 
 // Works like match_parse(), for a filter whose bounds will be those of a shard key.
-struct match *match_parse_for_targeting(struct arena *a, const bson_t *filter, const struct match_options *o,
-                                        struct error *err);
+[[nodiscard]] struct match *match_parse_for_targeting(struct arena *a, const bson_t *filter,
+                                                      const struct match_options *o, struct error *err);
 // Returns true if $alwaysFalse or an empty list makes the whole filter false.
 bool match_always_false(const struct match *m);
 

@@ -28,10 +28,11 @@ struct match_options {
 
 // Parses a filter. The result does not point into `filter`. Errors are MongoDB's, such as BadValue for an unknown
 // operator. If shardlet lacks an operator that MongoDB has, the error names it.
-struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err);
-// Like match_parse(), but rejects $where with BadValue. Use it for filters that are not the query of a read or write.
-struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
+[[nodiscard]] struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o,
                                         struct error *err);
+// Like match_parse(), but rejects $where with BadValue. Use it for filters that are not the query of a read or write.
+[[nodiscard]] struct match *match_parse_without_where(struct arena *a, const bson_t *filter,
+                                                      const struct match_options *o, struct error *err);
 
 bool match_runs_scripts(const struct match *m); // Returns true if the filter contains $where or $function.
 bool match_always_true(const struct match *m);
@@ -47,7 +48,7 @@ bool match_doc_position(const struct match *m, const bson_t *doc, int *position)
 // Returns false and sets err if an evaluation has failed. A failed evaluation counts as no match and stores its first
 // error, so call this function after a scan. Examples are a division by zero in $expr, an exhausted budget, and a
 // regular expression that exceeds PCRE2's limits. An evaluation that the budget has stopped may be repeated.
-bool match_ok(const struct match *m, struct error *err);
+[[nodiscard]] bool match_ok(const struct match *m, struct error *err);
 
 // Returns true if the filter contains $expr at any depth.
 bool match_has_expr(const struct match *m);
@@ -85,7 +86,7 @@ void match_each_equality(const struct match *m, bool (*fn)(void *ctx, const char
 
 // Checks that a partial index can use the filter. It may contain equalities, comparisons, $in, $type and $exists: true,
 // under $and and $or. Fails with CannotCreateIndex, or with QueryFeatureNotAllowed for $expr.
-bool match_fits_index(const struct match *m, struct error *err);
+[[nodiscard]] bool match_fits_index(const struct match *m, struct error *err);
 
 // Appends the filter in MongoDB's normal form, for parsedQuery in explain.
 void match_describe(const struct match *m, bson_t *out);

@@ -74,7 +74,7 @@ bool match_always_false(const struct match *m) {
   return match_node_always_false(m->root);
 }
 
-static bool node_fits_index(const struct match_node *n, struct error *err) {
+[[nodiscard]] static bool node_fits_index(const struct match_node *n, struct error *err) {
   switch (n->kind) {
   case MATCH_AND:
   case MATCH_OR:

@@ -171,10 +171,10 @@ bool match_parse_near(struct match_parser *p, const char *path, const bson_value
 bool match_misplaced_near(const struct match_leaf *l);
 bool match_parse_geo(const struct match_leaf *l);
 // Checks that the filter has at most one $near, and none inside an $or, because $near also determines the order.
-bool match_check_near(const struct match_node *root, struct error *err);
+[[nodiscard]] bool match_check_near(const struct match_node *root, struct error *err);
 
 struct match_node *match_parse_text(struct match_parser *p, const char *name, const bson_value_t *arg);
-bool match_check_text(const struct match_node *root, struct error *err);
+[[nodiscard]] bool match_check_text(const struct match_node *root, struct error *err);
 
 // --- evaluation ---
 // Returns the scratch arena for one test. The caller must reset it afterwards.
@@ -197,7 +197,7 @@ bool match_node_doc(const struct match_node *n, const uint8_t *data, size_t len,
 bool match_node_always_false(const struct match_node *n); // See match_always_false().
 // Sorts every conjunction into the order of the normal form. The order matters, because the last condition on an array
 // determines the position of the matching element. Fails if the budget ends the sort.
-bool match_sort(struct match_node *n, struct error *err);
+[[nodiscard]] bool match_sort(struct match_node *n, struct error *err);
 void match_describe_node(const struct match_node *n, bson_t *out);
 
 #endif

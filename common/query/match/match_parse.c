@@ -296,8 +296,8 @@ static void free_scratch(void *arg) {
 
 enum purpose { FOR_QUERY, WITHOUT_WHERE, FOR_TARGETING };
 
-static struct match *parse(struct arena *a, const bson_t *filter, const struct match_options *o, enum purpose purpose,
-                           struct error *err) {
+[[nodiscard]] static struct match *parse(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                         enum purpose purpose, struct error *err) {
   struct match *m = arena_zalloc(a, sizeof *m);
   m->arena = a;
   m->runtime = arena_zalloc(a, sizeof *m->runtime);

@@ -6,7 +6,7 @@
 
 // Fills in `narrow` and `fields` of each stage. `reads_stored` means that the source returns stored documents. May yield
 // through the work budget.
-bool narrowing_plan(struct pipeline *p, bool reads_stored, struct error *err);
+[[nodiscard]] bool narrowing_plan(struct pipeline *p, bool reads_stored, struct error *err);
 
 // These functions return `doc` itself or a document in the stage's scratch arena. They do not yield.
 //

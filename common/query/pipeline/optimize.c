@@ -2,7 +2,7 @@
 #include "common/query/pipeline/narrowing.h"
 #include "common/query/pipeline/rewrite/rewrite.h"
 
-static bool rewrite_stages(struct pipeline *p, struct optimize_options o, struct error *err) {
+[[nodiscard]] static bool rewrite_stages(struct pipeline *p, struct optimize_options o, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct rewrite r = {.arena = a,
                       .vars = p->vars,

@@ -60,13 +60,13 @@ const struct collation *pipeline_collation(const struct pipeline *p) {
 }
 
 // Reads the next document of the stage, or of the source if `s` is NULL.
-static bool next_of(struct pipeline *p, struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_of(struct pipeline *p, struct stage *s, const bson_t **doc, struct error *err) {
   if (s) return s->type->next(s, doc, err);
   *doc = NULL;
   return !p->source.next || p->source.next(p->source.ctx, doc, err);
 }
 
-static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct error *err) {
   if (!budget_spend(pipeline_budget(p), 1, err)) return false;
   // Skip the stages that pass their input on unchanged.
   while (end > p->first && (p->stages[end - 1]->absorbed || !p->stages[end - 1]->type->next)) end--;
@@ -86,7 +86,7 @@ void stage_recall_metadata(const struct stage *s) {
 
 // Restores the metadata of the last pulled document before it pulls the next one. An earlier stage such as $unwind
 // returns several documents with the same metadata, and it does not set them again.
-static bool pull_described(struct stage *s, struct metadata *m, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool pull_described(struct stage *s, struct metadata *m, const bson_t **doc, struct error *err) {
   stage_recall_metadata(s);
   if (!pull_from(s->pipeline, s->at, doc, err)) return false;
   if (!*doc) metadata_forget(m);

@@ -37,7 +37,8 @@ struct pipeline_host {
 // Parses an array of stages. Fails with error 40324 for an unknown stage, or with a stage's own error. For some first
 // stages the caller must produce the documents (pipeline_initial_stage()). Examples are $collStats, $indexStats,
 // $currentOp, $listSessions, $shardedDataDistribution, $documents and $changeStream.
-struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err);
+[[nodiscard]] struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars,
+                                              struct error *err);
 
 struct pipeline_routing {
   const bson_t *filter;   // selects the shards; the pipeline owns it
@@ -53,7 +54,7 @@ struct optimize_options {
 
 // Rewrites the pipeline (rewrite/README.md). Only pipeline_set_spilling() may be called before it. May yield through
 // the work budget.
-bool pipeline_optimize(struct pipeline *p, struct optimize_options o, struct error *err);
+[[nodiscard]] bool pipeline_optimize(struct pipeline *p, struct optimize_options o, struct error *err);
 
 bool pipeline_knows_stage(const char *name); // Returns true for a known stage, even if it is not supported.
 
@@ -113,7 +114,7 @@ void pipeline_set_spilling(struct pipeline *p, struct spill_options o);
 
 // Connects the source. Then call pipeline_next() until *doc is NULL.
 void pipeline_start(struct pipeline *p, struct doc_source source);
-bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err);
+[[nodiscard]] bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err);
 
 // --- Explain (pipeline_explain.c) ---
 

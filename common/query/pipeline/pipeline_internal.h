@@ -127,7 +127,7 @@ bson_value_t stage_option(const struct stage *s, const char *name); // a field o
 struct arena *stage_arena(const struct stage *s);
 
 // Empties the stage's scratch arena, and then reads the next document from the previous stage.
-bool stage_pull(struct stage *s, const bson_t **doc, struct error *err);
+[[nodiscard]] bool stage_pull(struct stage *s, const bson_t **doc, struct error *err);
 // Restores the metadata of the document that the stage pulled last.
 void stage_recall_metadata(const struct stage *s);
 
@@ -135,10 +135,10 @@ void stage_recall_metadata(const struct stage *s);
 struct spill *stage_spill(struct stage *s, enum spill_kind kind);
 // Returns a sorter that uses the stage's memory limit and disk.
 struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit);
-bool stage_next_sorted(struct sorter *x, const bson_t **doc, struct error *err);
+[[nodiscard]] bool stage_next_sorted(struct sorter *x, const bson_t **doc, struct error *err);
 // Sets ExceededMemoryLimit and returns false. Use it if spilling cannot help, for example because a single group is too
 // large.
-bool stage_memory_exceeded(const struct stage *s, struct error *err);
+[[nodiscard]] bool stage_memory_exceeded(const struct stage *s, struct error *err);
 
 // These functions expose $sort and $limit to the code that splits a pipeline or sorts by an index.
 const struct sort *stage_sort_of(const struct stage *s, int64_t *limit); // NULL if it is not a $sort
@@ -185,7 +185,7 @@ bool stage_group_only_counts(const struct stage *s);
 bool stage_group_collects(const struct stage *s);
 // Evaluates the _id by which a document is grouped. *id is allocated from the stage's scratch arena, and *key gets
 // bytes that are equal within a group.
-bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
-                     struct error *err);
+[[nodiscard]] bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id,
+                                   struct buf *key, struct error *err);
 
 #endif

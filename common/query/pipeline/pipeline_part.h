@@ -6,6 +6,7 @@
 
 // Works like pipeline_parse(), but allows more stages. A half can be longer than the client's pipeline, because it has
 // the stages that others stand for, as well as those that the split adds.
-struct pipeline *pipeline_parse_part(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err);
+[[nodiscard]] struct pipeline *pipeline_parse_part(struct arena *a, const bson_t *stages, struct variables *vars,
+                                                   struct error *err);
 
 #endif

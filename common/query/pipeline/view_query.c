@@ -64,7 +64,7 @@ static void add_window(struct bson_array *to, const bson_t *command) {
   add_count(to, "$limit", limit < 0 ? -limit : limit);
 }
 
-static bool refuse_options(const bson_t *command, struct error *err) {
+[[nodiscard]] static bool refuse_options(const bson_t *command, struct error *err) {
   static const char *const options[] = {
       "min", "max", "returnKey", "showRecordId", "tailable", "noCursorTimeout", "allowPartialResults", NULL};
   for (size_t i = 0; options[i]; i++) {
@@ -82,7 +82,7 @@ static bool is_natural(const bson_t *command) {
   return doc_doc(command, "sort", &sort) && doc_has(&sort, "$natural");
 }
 
-static bool add_find(struct bson_array *to, const bson_t *command, struct error *err) {
+[[nodiscard]] static bool add_find(struct bson_array *to, const bson_t *command, struct error *err) {
   if (!refuse_options(command, err)) return false;
   add_document(to, "$match", command, "filter");
   if (!is_natural(command)) add_document(to, "$sort", command, "sort");
@@ -112,7 +112,8 @@ static void add_distinct(struct arena *a, struct bson_array *to, const bson_t *c
   add_stage(to, "$group", &v);
 }
 
-static bool check_collation(struct arena *a, const bson_t *command, const struct resolved_view *v, struct error *err) {
+[[nodiscard]] static bool check_collation(struct arena *a, const bson_t *command, const struct resolved_view *v,
+                                          struct error *err) {
   const struct collation *given, *own = NULL;
   bson_t spec;
   if (!doc_doc(command, "collation", &spec) || bson_empty(&spec)) return true;
@@ -156,8 +157,8 @@ static void add_cursor(bson_t *to, const bson_t *command) {
   bson_append_document_end(to, cursor);
 }
 
-static bool explain_on_view(struct arena *a, const bson_t *command, const bson_t *explained,
-                            const struct resolved_view *v, const bson_t **out, struct error *err) {
+[[nodiscard]] static bool explain_on_view(struct arena *a, const bson_t *command, const bson_t *explained,
+                                          const struct resolved_view *v, const bson_t **out, struct error *err) {
   const bson_t *aggregate;
   bson_t *body = arena_bson(a);
   if (!view_command(a, explained, v, &aggregate, err)) return false;

@@ -23,7 +23,7 @@ struct writing_stage {
 // Returns the pipeline's last stage if it writes, and NULL otherwise.
 const struct writing_stage *pipeline_writes(const struct pipeline *p);
 // Appends the variables that `update` sees for one result of the pipeline, as {name: value}. `new` is that document.
-bool writing_variables(const struct writing_stage *w, struct arena *scratch, const bson_t *doc, bson_t *to,
-                       struct error *err);
+[[nodiscard]] bool writing_variables(const struct writing_stage *w, struct arena *scratch, const bson_t *doc,
+                                     bson_t *to, struct error *err);
 
 #endif

@@ -20,7 +20,8 @@ struct schema_use {
 
 // Parses a schema. `spec` and `use` must live as long as the schema, and `use` may be NULL for no limit. Fails with
 // FailedToParse or TypeMismatch, naming the keyword that is invalid or not supported.
-struct schema *schema_parse(struct arena *a, const bson_value_t *spec, struct schema_use *use, struct error *err);
+[[nodiscard]] struct schema *schema_parse(struct arena *a, const bson_value_t *spec, struct schema_use *use,
+                                          struct error *err);
 
 bool schema_accepts(const struct schema *s, const bson_value_t *v);
 

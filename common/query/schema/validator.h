@@ -7,7 +7,8 @@
 
 // Parses a filter as a validator, in which $where, $text and the operators that sort by distance are errors (BadValue
 // or MongoDB's specific code). The result does not point into `filter`.
-struct match *validator_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err);
+[[nodiscard]] struct match *validator_parse(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                            struct error *err);
 // Returns true if the validator can be used for another document. It cannot after a failed evaluation, unless only the
 // budget has interrupted it.
 bool validator_is_usable(const struct match *m);

@@ -32,8 +32,9 @@ bool script_of(struct arena *a, const bson_value_t *v, struct script *out);
 // Runs a script. `subject` and `args`, which is an array, are NULL if the use does not need them. *out is allocated
 // from `a`, and undefined becomes null. Fails with JSInterpreterFailure if the script throws, and with
 // CommandNotSupported if the budget has no owner.
-bool script_run(const struct script *s, enum script_use use, const bson_value_t *subject, const bson_value_t *args,
-                struct budget *b, struct arena *a, bson_value_t *out, struct error *err);
+[[nodiscard]] bool script_run(const struct script *s, enum script_use use, const bson_value_t *subject,
+                              const bson_value_t *args, struct budget *b, struct arena *a, bson_value_t *out,
+                              struct error *err);
 
 // If the expression is a $function, makes it evaluate to its arguments, and returns the script, which the caller then
 // has to run. Otherwise returns NULL.

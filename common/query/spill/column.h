@@ -14,7 +14,7 @@ struct columns; // a set of columns that share a memory limit and a file
 struct column;
 
 struct columns *columns_new(struct arena *a, struct spill *s); // they belong to the arena
-bool columns_ok(const struct columns *all, struct error *err);
+[[nodiscard]] bool columns_ok(const struct columns *all, struct error *err);
 
 struct column *column_new(struct columns *all);
 size_t column_length(const struct column *c);

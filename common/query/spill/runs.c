@@ -45,7 +45,7 @@ void runs_end_one(struct runs *r) {
   ARENA_PUSH(r->arena, r->ends, r->n, r->cap, tape_end(&r->tape));
 }
 
-static bool advance(struct runs *r, struct head *h, struct error *err) {
+[[nodiscard]] static bool advance(struct runs *r, struct head *h, struct error *err) {
   if (h->reader.at == h->reader.end) {
     buf_free(&h->reader.buffer);
     return true;
@@ -56,7 +56,7 @@ static bool advance(struct runs *r, struct head *h, struct error *err) {
 }
 
 // Begins to merge up to r->width runs, starting with the run `first`.
-static bool begin_merge(struct runs *r, size_t first, struct error *err) {
+[[nodiscard]] static bool begin_merge(struct runs *r, size_t first, struct error *err) {
   for (size_t i = first; i < r->n && i < first + r->width; i++) {
     struct head *h = &r->heads[i - first];
     h->reader = (struct tape_reader){.tape = &r->tape, .at = i ? r->ends[i - 1] : 0, .end = r->ends[i]};
@@ -65,7 +65,7 @@ static bool begin_merge(struct runs *r, size_t first, struct error *err) {
   return true;
 }
 
-static bool next_merged(struct runs *r, const struct tape_record **out, struct error *err) {
+[[nodiscard]] static bool next_merged(struct runs *r, const struct tape_record **out, struct error *err) {
   if (r->given && !advance(r, r->given, err)) return false;
   r->given = merge_count(r->merge) ? &r->heads[merge_first(r->merge)] : NULL;
   if (r->given) merge_take(r->merge);
@@ -73,7 +73,7 @@ static bool next_merged(struct runs *r, const struct tape_record **out, struct e
   return true;
 }
 
-static bool merge_onto(struct runs *r, size_t first, struct tape *to, struct error *err) {
+[[nodiscard]] static bool merge_onto(struct runs *r, size_t first, struct tape *to, struct error *err) {
   if (!begin_merge(r, first, err)) return false;
   for (const struct tape_record *record; next_merged(r, &record, err);) {
     if (!record) return true;
@@ -82,7 +82,7 @@ static bool merge_onto(struct runs *r, size_t first, struct tape *to, struct err
   return false;
 }
 
-static bool make_fewer(struct runs *r, struct error *err) {
+[[nodiscard]] static bool make_fewer(struct runs *r, struct error *err) {
   struct tape longer = tape_empty(r->tape.spill);
   size_t n = 0;
   bool ok = true;
@@ -96,7 +96,7 @@ static bool make_fewer(struct runs *r, struct error *err) {
   return ok;
 }
 
-static bool begin(struct runs *r, struct error *err) {
+[[nodiscard]] static bool begin(struct runs *r, struct error *err) {
   const struct spill *s = r->tape.spill;
   size_t fit = s->memory / (spill_block_bytes(s) + r->largest);
   r->width = fit < 2 ? 2 : fit < r->n ? fit : r->n;

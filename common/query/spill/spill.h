@@ -43,7 +43,7 @@ struct spill {
 
 struct spill spill_of(const struct spill_options *o, enum spill_kind kind, const char *who, struct budget *b);
 // Notes that the memory limit is exceeded. Fails with QueryExceededMemoryLimitNoDiskUseAllowed if there is no disk.
-bool spill_begin(struct spill *s, struct error *err);
+[[nodiscard]] bool spill_begin(struct spill *s, struct error *err);
 // How much is read or written at a time.
 size_t spill_block_bytes(const struct spill *s);
 

@@ -22,12 +22,13 @@ uint64_t tape_end(const struct tape *t) {
   return t->written + t->tail.len;
 }
 
-static bool transfer(struct tape *t, bool write, uint64_t at, const struct buf *bytes, struct error *err) {
+[[nodiscard]] static bool transfer(struct tape *t, bool write, uint64_t at, const struct buf *bytes,
+                                   struct error *err) {
   struct spill_transfer what = {&t->file, write, at, bytes->data, bytes->len};
   return t->spill->disk->transfer(t->spill->disk, t->spill->budget, &what, err);
 }
 
-static bool write_tail(struct tape *t, struct error *err) {
+[[nodiscard]] static bool write_tail(struct tape *t, struct error *err) {
   if (!transfer(t, true, t->written, &t->tail, err)) return false;
   t->written += t->tail.len;
   t->spill->bytes += (int64_t)t->tail.len;
@@ -44,7 +45,7 @@ bool tape_add(struct tape *t, struct tape_record r, struct error *err) {
 }
 
 // Returns the next `len` bytes, or NULL after setting err.
-static const uint8_t *look_at(struct tape_reader *r, size_t len, struct error *err) {
+[[nodiscard]] static const uint8_t *look_at(struct tape_reader *r, size_t len, struct error *err) {
   if (r->at < r->buffer_at || r->at + len > r->buffer_at + r->buffer.len) {
     size_t wanted = len + spill_block_bytes(r->tape->spill);
     if (wanted > r->end - r->at) wanted = (size_t)(r->end - r->at);

@@ -21,7 +21,7 @@ struct tape_record {
 struct tape tape_empty(struct spill *s); // `s` must have a disk before anything is added.
 void tape_clear(struct tape *t);         // Frees everything, and leaves the tape empty.
 uint64_t tape_end(const struct tape *t); // where the next record will begin
-bool tape_add(struct tape *t, struct tape_record r, struct error *err);
+[[nodiscard]] bool tape_add(struct tape *t, struct tape_record r, struct error *err);
 
 struct tape_reader {
   struct tape *tape;
@@ -31,6 +31,6 @@ struct tape_reader {
 };
 
 // Reads the next record, which is valid until the next call. Call it only while at < end.
-bool tape_read(struct tape_reader *r, struct tape_record *out, struct error *err);
+[[nodiscard]] bool tape_read(struct tape_reader *r, struct tape_record *out, struct error *err);
 
 #endif

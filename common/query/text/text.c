@@ -147,8 +147,8 @@ static bool walk_document(struct walk *w, const bson_value_t *doc, const struct 
   return true;
 }
 
-static bool each_text(const struct text_fields *f, const bson_t *doc, void (*fn)(void *ctx, const struct text *t),
-                      void *ctx, struct error *err) {
+[[nodiscard]] static bool each_text(const struct text_fields *f, const bson_t *doc,
+                                    void (*fn)(void *ctx, const struct text *t), void *ctx, struct error *err) {
   struct walk w = {.fields = f, .fn = fn, .ctx = ctx, .err = err};
   bson_value_t whole = value_doc(doc);
   bool ok = walk_document(&w, &whole, f->language);
@@ -246,8 +246,8 @@ static bool list_word(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-static bool score_words(const struct text_fields *f, const struct word_list *only, struct arena *a, const bson_t *doc,
-                        struct text_word **out, size_t *n, struct error *err) {
+[[nodiscard]] static bool score_words(const struct text_fields *f, const struct word_list *only, struct arena *a,
+                                      const bson_t *doc, struct text_word **out, size_t *n, struct error *err) {
   struct counted first[FEW_WORDS];
   struct scoring s = {.arena = a, .first = first, .only = only};
   bool ok = each_text(f, doc, score_text, &s, err);
@@ -288,7 +288,7 @@ struct text_query {
   size_t n_phrases, cap_phrases;
 };
 
-static bool take_argument(struct text_query *q, const bson_iter_t *at, struct error *err) {
+[[nodiscard]] static bool take_argument(struct text_query *q, const bson_iter_t *at, struct error *err) {
   static const char *const names[] = {"$search", "$language", "$caseSensitive", "$diacriticSensitive"};
   bson_iter_t it = *at;
   const bson_value_t *v = bson_iter_value(&it);

@@ -21,12 +21,12 @@ struct text_word {
 };
 // Returns the document's indexed words, sorted by their bytes. Fails with Location17261 or Location17262 if the
 // document specifies an invalid language.
-bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc, struct text_word **out, size_t *n,
-                struct error *err);
+[[nodiscard]] bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc, struct text_word **out,
+                              size_t *n, struct error *err);
 
 struct text_query;
 // Parses the argument of $text. Fails with BadValue, NoSuchKey or TypeMismatch.
-struct text_query *text_query_parse(struct arena *a, const bson_value_t *argument, struct error *err);
+[[nodiscard]] struct text_query *text_query_parse(struct arena *a, const bson_value_t *argument, struct error *err);
 // Binds the query to a text index. Call it before any other use of the query. `f` must live as long as the query.
 void text_query_bind(struct text_query *q, const struct text_fields *f);
 // Does the same with a copy of the index's specification, which lives as long as the query.

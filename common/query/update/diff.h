@@ -7,6 +7,6 @@
 // Returns `before` with the changes of `diff`, allocated from `a`, or NULL with *err set. `before` may be a later version
 // than the diff was made for: a nested diff makes a value of another type null, which a later entry then overwrites.
 // Does not yield.
-const bson_t *diff_apply(struct arena *a, const bson_t *before, const bson_t *diff, struct error *err);
+[[nodiscard]] const bson_t *diff_apply(struct arena *a, const bson_t *before, const bson_t *diff, struct error *err);
 
 #endif

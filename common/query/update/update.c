@@ -141,8 +141,8 @@ static bool take_equality(void *ctx, const char *path, const bson_value_t *v) {
 }
 
 // Builds a document from the filter's equalities. For a replacement, it takes only the _id.
-static bool document_of_filter(const struct update *u, struct arena *a, const struct match *m, const bson_t **out,
-                               struct error *err) {
+[[nodiscard]] static bool document_of_filter(const struct update *u, struct arena *a, const struct match *m,
+                                             const bson_t **out, struct error *err) {
   bson_t *doc = arena_bson(a), *empty = arena_bson(a);
   bson_value_t id;
   *out = doc;

@@ -109,7 +109,7 @@ struct update {
 // Adds a leaf at the path. Fails with ConflictingUpdateOperators (40), EmptyFieldName (56) or BadValue (2).
 bool update_tree_leaf(struct update_parser *p, const char *path, struct update_leaf *l);
 // Sorts the children of each node. Call it after all leaves have been added.
-bool update_tree_sort(struct update_node *n, struct budget *b, struct error *err);
+[[nodiscard]] bool update_tree_sort(struct update_node *n, struct budget *b, struct error *err);
 struct update_node *update_tree_child(const struct update_node *n, const char *name, size_t len);
 // Merges several nodes into one. Returns NULL if they conflict, or if the budget has ended the run.
 struct update_node *update_tree_merge(const struct update_run *r, struct update_node *const *nodes, size_t n);

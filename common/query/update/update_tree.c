@@ -39,7 +39,7 @@ static int compare_names(const void *a, const void *b) {
   return strcmp(x->name, y->name);
 }
 
-static bool sort_children(struct update_node *n, struct budget *b, struct error *err) {
+[[nodiscard]] static bool sort_children(struct update_node *n, struct budget *b, struct error *err) {
   // Do not use qsort(). If indexes and names are mixed, this order is not transitive, which a merge sort tolerates.
   if (!budget_sort(b, n->children, n->n, sizeof(struct update_node *), compare_names, err)) return false;
   for (size_t i = 0; i < n->n; i++) n->children[i]->place = i;

@@ -233,7 +233,7 @@ size_t consensus_stored_members(const struct consensus_state *s) {
 }
 
 // Checks the conditions that libraft only asserts, and therefore does not check in a build without assertions.
-static bool state_valid(const struct consensus_state *s, struct error *err) {
+[[nodiscard]] static bool state_valid(const struct consensus_state *s, struct error *err) {
   const char *why = NULL;
   if (!s->snapshot.index && s->n && (s->first != 1 || s->heads[0].type != ENTRY_CHANGE))
     why = "its beginning is missing";

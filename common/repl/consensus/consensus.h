@@ -155,7 +155,8 @@ bool consensus_lone_voter(const struct consensus_state *s, uint64_t id);
 // Returns the number of members in the last member list of the durable state.
 size_t consensus_stored_members(const struct consensus_state *s);
 // Starts from the durable state. Fails if that state is inconsistent.
-bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_state *s, struct error *err);
+[[nodiscard]] bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_state *s,
+                                   struct error *err);
 
 // --- Events ---
 void consensus_timeout(struct consensus *c, uint64_t now); // Call it at the time that consensus_timer() returns.
@@ -188,7 +189,7 @@ void consensus_announce_commit(struct consensus *c, uint64_t now);
 // Proposes one membership change. It may add a stand-by or a spare, promote a member that has caught up, or demote or
 // remove a member other than the leader. If a rule forbids the change for now, the error names the rule, and the caller
 // may retry later.
-bool consensus_change(struct consensus *c, uint64_t now, const struct members *m, struct error *err);
+[[nodiscard]] bool consensus_change(struct consensus *c, uint64_t now, const struct members *m, struct error *err);
 bool consensus_can_change(const struct consensus *c); // Returns true if the rules allow a change now.
 // Starts the catch-up of a member. The member must be a non-voter of this set that has not caught up yet.
 bool consensus_catch_up(struct consensus *c, uint64_t now, uint64_t id);
@@ -202,7 +203,8 @@ bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id, const ch
 // - `term` is higher than the term of any other member.
 // - Messages from former members that are not in `m` are ignored.
 // - No member of `m` has applied an entry that this log lacks.
-bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const struct members *m, struct error *err);
+[[nodiscard]] bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const struct members *m,
+                                   struct error *err);
 // Sets whether this member may stand in elections. A member is ineligible if it has priority 0, is frozen, has stepped
 // down or is syncing. It then votes but does not stand, even in a leadership transfer. See consensus_caretaker().
 void consensus_set_eligible(struct consensus *c, bool eligible);

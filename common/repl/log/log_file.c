@@ -155,14 +155,14 @@ static bool prepare(struct log_file *f) {
 }
 
 // Sets the error for a log that cannot be opened. If `failure` is SQLITE_OK, the reason comes from the connection.
-static bool refuse(struct log_file *f, int failure, int32_t code, const char *what, struct error *err) {
+[[nodiscard]] static bool refuse(struct log_file *f, int failure, int32_t code, const char *what, struct error *err) {
   const char *reason = failure ? sqlite3_errstr(failure) : f->write ? sqlite3_errmsg(f->write) : "out of memory";
   int system = f->write ? sqlite3_system_errno(f->write) : 0;
   return error_set(err, code, "%s %s: %s%s%s (as uid %d)", what, f->path, reason, system ? ": " : "",
                    system ? strerror(system) : "", (int)getuid());
 }
 
-static bool open_both(struct log_file *f, struct error *err) {
+[[nodiscard]] static bool open_both(struct log_file *f, struct error *err) {
   if (!open_connection(&f->write, f->path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
     return refuse(f, SQLITE_OK, ERR_OperationFailed, "cannot open the replication log", err);
   int64_t version = single_number(f->write, "PRAGMA user_version");

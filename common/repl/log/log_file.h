@@ -55,7 +55,7 @@ struct log_op {
 };
 
 // Opens or creates the log. Fails if the file is not readable, not writable, damaged or of a newer format.
-struct log_file *log_file_open(const char *dbpath, struct error *err);
+[[nodiscard]] struct log_file *log_file_open(const char *dbpath, struct error *err);
 void log_file_close(struct log_file *f); // Checkpoints and closes the log. Accepts NULL.
 bool log_file_exists(const char *dbpath);
 

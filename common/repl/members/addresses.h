@@ -44,7 +44,7 @@ void addresses_find_original(struct operation *op, struct repl *r, const char *o
 // Compares the configured address with `own`, which follows from the options. The only member of a set moves to `own`
 // if it is configured under the random name of an earlier container. Any other member logs a warning later if it cannot
 // reach itself. Call it once, before the server listens. May yield.
-bool addresses_check(struct operation *op, struct repl *r, const char *own, struct error *err);
+[[nodiscard]] bool addresses_check(struct operation *op, struct repl *r, const char *own, struct error *err);
 
 // --- move.c ---
 
@@ -55,7 +55,8 @@ enum move_result {
 };
 // Finds the members to which a forced, normalized configuration gives new addresses. If there are any, it completes
 // `config`, stores it durably and sends it to the members that answer. May yield.
-bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result, struct error *err);
+[[nodiscard]] bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result,
+                                struct error *err);
 // Waits while the moved configuration of this version lacks a majority. Returns true if members that have started
 // without data make that majority impossible. Yields, and resets the operation's arena.
 bool move_await_replacements(struct operation *op, struct repl *r, int64_t version);
@@ -72,10 +73,11 @@ bool identity_is_this_process(const bson_t *reply);
 // Returns the Raft id of the member that sent this reply to _isSelf, or the id that it would get at `host`.
 uint64_t identity_raft_id(const bson_t *reply, const char *host);
 // Works like identity_ask(), and also sets *id as identity_raft_id() does.
-bool identity_ask_id(struct operation *op, struct repl *r, const char *host, struct identity *out, uint64_t *id,
-                     struct error *err);
+[[nodiscard]] bool identity_ask_id(struct operation *op, struct repl *r, const char *host, struct identity *out,
+                                   uint64_t *id, struct error *err);
 // Sends the configuration to a member. May yield.
-bool membership_tell(struct operation *op, struct repl *r, const char *host, uint64_t id, struct error *err);
+[[nodiscard]] bool membership_tell(struct operation *op, struct repl *r, const char *host, uint64_t id,
+                                   struct error *err);
 bool config_is_newer(const bson_t *config, const bson_t *than);
 
 #endif

@@ -95,7 +95,7 @@ static bool is_only_member(const struct repl *r) {
          consensus_is_member(r->consensus) && !r->members.removed;
 }
 
-static bool move_only_member(struct operation *op, struct repl *r, const char *host, struct error *err) {
+[[nodiscard]] static bool move_only_member(struct operation *op, struct repl *r, const char *host, struct error *err) {
   bson_t *given = arena_bson(op->arena), *config = arena_bson(op->arena), list, old, member;
   struct config_walk walk = {0};
   struct config_member m;

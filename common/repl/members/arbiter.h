@@ -26,7 +26,7 @@ bool arbiter_lowers_default(const bson_t *config);
 // Fails with NewReplicaSetConfigurationIncompatible if `next` is a set of a primary, an electable secondary and an arbiter,
 // while the writable voters of `old` are no majority. MongoDB rejects that step, because its arbiter could elect a
 // secondary that lacks majority writes. It is safe here. `next` need not be validated.
-bool arbiter_check_step(const bson_t *old, const bson_t *next, struct error *err);
+[[nodiscard]] bool arbiter_check_step(const bson_t *old, const bson_t *next, struct error *err);
 // Updates r->members from r->config.
 void arbiter_follow_config(struct repl *r);
 

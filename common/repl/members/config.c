@@ -115,7 +115,7 @@ bool config_learn_removal(struct repl *r, const bson_t *told) {
   return true;
 }
 
-static bool create_collection(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool create_collection(struct operation *op, struct repl *r, struct error *err) {
   bson_t empty = BSON_INITIALIZER;
   struct write *w = write_begin(op, r);
   change_create(write_changes(w), config_uuid, config_ns, &empty, store_next_file_id(r->store), &empty, &empty);

@@ -31,12 +31,12 @@ bool config_is_unwritten(const struct repl *r, const bson_t *applied);
 // Reloads the configuration after an initial sync has replaced all data.
 void config_reload(struct repl *r, struct arena *a);
 // Writes the configuration through the log, and waits until it is applied. Creates its collection first if necessary.
-bool config_write(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
+[[nodiscard]] bool config_write(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
 
 // Builds the complete document from a user's configuration, with the defaults and with MongoDB's number types. If the
 // configuration is invalid, it fails with MongoDB's error.
-bool config_normalize(const struct repl *r, struct arena *a, const bson_t *given, int64_t term, bson_t *out,
-                      struct error *err);
+[[nodiscard]] bool config_normalize(const struct repl *r, struct arena *a, const bson_t *given, int64_t term,
+                                    bson_t *out, struct error *err);
 
 struct config_member {
   int32_t id;
@@ -73,9 +73,9 @@ void config_append_election_timeout(const bson_t *current, const bson_t *given, 
 int64_t config_heartbeat_interval(const bson_t *config);
 // Returns true if a set may change from `old` to `next` in one step. With `force`, it rejects only the changes that are
 // never allowed.
-bool config_may_follow(const bson_t *old, const bson_t *next, bool force, struct error *err);
+[[nodiscard]] bool config_may_follow(const bson_t *old, const bson_t *next, bool force, struct error *err);
 // Returns true if the configuration names this member and lets it become primary. The member that initiates or leads a
 // set must meet this condition.
-bool config_elects(const struct repl *r, const bson_t *config, const char *self, struct error *err);
+[[nodiscard]] bool config_elects(const struct repl *r, const bson_t *config, const char *self, struct error *err);
 
 #endif

@@ -106,7 +106,7 @@ void config_put_set_id(bson_t *config, const bson_oid_t *id) {
     bson_iter_overwrite_oid(&found, id);
 }
 
-static bool incompatible(struct error *err, const char *text) {
+[[nodiscard]] static bool incompatible(struct error *err, const char *text) {
   return error_set(err, ERR_NewReplicaSetConfigurationIncompatible, "%s", text);
 }
 

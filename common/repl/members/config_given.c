@@ -11,7 +11,7 @@
 
 enum { MAX_MEMBERS = 50, MAX_VOTERS = 7, DEFAULT_PORT = 27017, MAX_DELAY_S = 366 * 24 * 3600 };
 
-static bool invalid(struct error *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+[[nodiscard]] static bool invalid(struct error *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 static bool invalid(struct error *err, const char *fmt, ...) {
   char text[512];
@@ -22,7 +22,8 @@ static bool invalid(struct error *err, const char *fmt, ...) {
   return error_set(err, ERR_InvalidReplicaSetConfig, "%s", text);
 }
 
-static bool known_fields(const bson_t *doc, const char *const *names, const char *where, struct error *err) {
+[[nodiscard]] static bool known_fields(const bson_t *doc, const char *const *names, const char *where,
+                                       struct error *err) {
   bson_iter_t it;
   if (!bson_iter_init(&it, doc)) return invalid(err, "%s is not a document", where);
   while (bson_iter_next(&it)) {
@@ -44,8 +45,8 @@ static const char *normal_host(struct arena *a, const char *host) {
   return colon == host || *end || port < 1 || port > 65535 ? NULL : host;
 }
 
-static bool check_number(const bson_t *doc, const char *name, double least, double most, const char *host,
-                         struct error *err) {
+[[nodiscard]] static bool check_number(const bson_t *doc, const char *name, double least, double most, const char *host,
+                                       struct error *err) {
   bson_value_t v;
   if (!doc_value(doc, name, &v)) return true;
   if (!value_is_number(&v)) return error_set(err, ERR_TypeMismatch, "%s of %s has to be a number", name, host);
@@ -55,13 +56,13 @@ static bool check_number(const bson_t *doc, const char *name, double least, doub
                  most);
 }
 
-static bool check_bool(const bson_t *doc, const char *name, const char *where, struct error *err) {
+[[nodiscard]] static bool check_bool(const bson_t *doc, const char *name, const char *where, struct error *err) {
   bson_iter_t it;
   if (!doc_get(doc, name, &it) || BSON_ITER_HOLDS_BOOL(&it) || iter_is_number(&it)) return true;
   return error_set(err, ERR_TypeMismatch, "%s of %s has to be a boolean", name, where);
 }
 
-static bool check_tags(const bson_t *m, const char *host, struct error *err) {
+[[nodiscard]] static bool check_tags(const bson_t *m, const char *host, struct error *err) {
   bson_iter_t it, tag;
   if (!doc_get(m, "tags", &it)) return true;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it) || !bson_iter_recurse(&it, &tag))
@@ -76,7 +77,7 @@ static double priority_of(const bson_t *m) {
   return doc_bool(m, "arbiterOnly", false) ? 0 : doc_double(m, "priority", 1);
 }
 
-static bool check_member(const bson_t *m, const char *host, struct error *err) {
+[[nodiscard]] static bool check_member(const bson_t *m, const char *host, struct error *err) {
   static const char *const names[] = {"_id",        "host",     "arbiterOnly", "buildIndexes",
                                       "hidden",     "priority", "tags",        "secondaryDelaySecs",
                                       "slaveDelay", "votes",    NULL};
@@ -133,7 +134,8 @@ static bool is_local(const char *host) {
   return !strncmp(host, "localhost:", 10) || !strncmp(host, "127.", 4) || !strncmp(host, "[::1]", 5);
 }
 
-static bool note_member(struct seen_members *seen, const bson_t *m, int64_t id, const char *host, struct error *err) {
+[[nodiscard]] static bool note_member(struct seen_members *seen, const bson_t *m, int64_t id, const char *host,
+                                      struct error *err) {
   if (seen->n == MAX_MEMBERS)
     return invalid(err, "Replica set configuration contains more than %d members", MAX_MEMBERS);
   for (size_t i = 0; i < seen->n; i++) {
@@ -155,7 +157,8 @@ static int32_t conflict_code(const struct repl *r) {
   return r->config ? ERR_NewReplicaSetConfigurationIncompatible : ERR_InvalidReplicaSetConfig;
 }
 
-static bool append_members(const struct repl *r, struct arena *a, const bson_t *given, bson_t *out, struct error *err) {
+[[nodiscard]] static bool append_members(const struct repl *r, struct arena *a, const bson_t *given, bson_t *out,
+                                         struct error *err) {
   struct seen_members *seen = arena_zalloc(a, sizeof *seen);
   seen->conflict_code = conflict_code(r);
   bson_iter_t field, it;
@@ -194,7 +197,7 @@ static bool append_members(const struct repl *r, struct arena *a, const bson_t *
   return true;
 }
 
-static bool check_arbiters(const struct repl *r, const bson_t *given, struct error *err) {
+[[nodiscard]] static bool check_arbiters(const struct repl *r, const bson_t *given, struct error *err) {
   int32_t code = conflict_code(r);
   struct config_walk walk = {0};
   struct config_member m;
@@ -231,7 +234,7 @@ static bool has_tag(const bson_t *config, const char *name) {
 }
 
 // Checks one mode of getLastErrorModes, which has the form {tag: number of distinct values}.
-static bool check_mode(const bson_t *config, const bson_iter_t *mode, struct error *err) {
+[[nodiscard]] static bool check_mode(const bson_t *config, const bson_iter_t *mode, struct error *err) {
   const char *name = bson_iter_key(mode);
   bson_iter_t tag;
   if (!BSON_ITER_HOLDS_DOCUMENT(mode) || !bson_iter_recurse(mode, &tag))
@@ -250,7 +253,7 @@ static bool check_mode(const bson_t *config, const bson_iter_t *mode, struct err
 }
 
 // `config` is the new configuration, and it already has its members.
-static bool check_modes(const bson_t *settings, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool check_modes(const bson_t *settings, const bson_t *config, struct error *err) {
   bson_iter_t it, mode;
   if (!doc_get(settings, "getLastErrorModes", &it)) return true;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it) || !bson_iter_recurse(&it, &mode))
@@ -261,7 +264,7 @@ static bool check_modes(const bson_t *settings, const bson_t *config, struct err
 }
 
 // Accepts getLastErrorDefaults only with the values that rs.conf() shows, so that a user can pass that document back.
-static bool check_defaults(const bson_t *settings, struct error *err) {
+[[nodiscard]] static bool check_defaults(const bson_t *settings, struct error *err) {
   bson_iter_t it, field;
   if (!doc_get(settings, "getLastErrorDefaults", &it)) return true;
   bool ok = BSON_ITER_HOLDS_DOCUMENT(&it) && bson_iter_recurse(&it, &field);
@@ -271,7 +274,7 @@ static bool check_defaults(const bson_t *settings, struct error *err) {
                             "setDefaultRWConcern");
 }
 
-static bool check_settings(const bson_t *settings, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool check_settings(const bson_t *settings, const bson_t *config, struct error *err) {
   static const char *const names[] = {"chainingAllowed",      "heartbeatIntervalMillis",
                                       "heartbeatTimeoutSecs", "electionTimeoutMillis",
                                       "catchUpTimeoutMillis", "catchUpTakeoverDelayMillis",
@@ -287,7 +290,7 @@ static bool check_settings(const bson_t *settings, const bson_t *config, struct 
          check_modes(settings, config, err) && check_defaults(settings, err);
 }
 
-static bool append_settings(const struct repl *r, const bson_t *given, bson_t *out, struct error *err) {
+[[nodiscard]] static bool append_settings(const struct repl *r, const bson_t *given, bson_t *out, struct error *err) {
   bson_t empty = BSON_INITIALIZER, from, settings, modes;
   if (doc_has(given, "settings") && !doc_doc(given, "settings", &from))
     return error_set(err, ERR_TypeMismatch, "settings of a replica set configuration have to be a document");
@@ -313,7 +316,7 @@ static bool append_settings(const struct repl *r, const bson_t *given, bson_t *o
 }
 
 // Checks the top-level fields other than `members` and `settings`.
-static bool check_top(const struct repl *r, const bson_t *given, struct error *err) {
+[[nodiscard]] static bool check_top(const struct repl *r, const bson_t *given, struct error *err) {
   static const char *const names[] = {
       "_id",      "version",   "term", "configsvr", "members", "protocolVersion", "writeConcernMajorityJournalDefault",
       "settings", MOVED_FIELD, NULL};

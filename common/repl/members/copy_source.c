@@ -137,11 +137,11 @@ static uint64_t leading_term(const struct repl *r) {
   return r->consensus && consensus_role(r->consensus) == CONSENSUS_LEADER ? consensus_term(r->consensus) : 0;
 }
 
-static bool not_leader(const struct repl *r, struct error *err) {
+[[nodiscard]] static bool not_leader(const struct repl *r, struct error *err) {
   return leading_term(r) ? false : !error_set(err, ERR_NotWritablePrimary, "not primary: copy from another member");
 }
 
-static struct copy_session *session_of(struct repl *r, const bson_t *body, struct error *err) {
+[[nodiscard]] static struct copy_session *session_of(struct repl *r, const bson_t *body, struct error *err) {
   uint64_t number = (uint64_t)doc_i64(body, "session", 0);
   if (not_leader(r, err)) return NULL;
   for (size_t i = 0; i < r->copies->n; i++) {
@@ -230,8 +230,8 @@ static void run_read(void *arg) {
   j->n = pread(j->fd, j->data, (size_t)tunables.copy_chunk_bytes, j->at);
 }
 
-static bool read_part(struct operation *op, struct repl *r, struct copy_session *s, size_t file, int64_t at,
-                      bson_t *reply, struct error *err) {
+[[nodiscard]] static bool read_part(struct operation *op, struct repl *r, struct copy_session *s, size_t file,
+                                    int64_t at, bson_t *reply, struct error *err) {
   if (s->fd < 0 || s->open != file || at == 0) {
     close_image(s);
     s->open = file;

@@ -11,14 +11,14 @@
 #define LOG_NAME "raft.sqlite"
 #define DISCARDED_NAME "raft.discarded"
 
-static bool sync_names(const char *dbpath, struct error *err) {
+[[nodiscard]] static bool sync_names(const char *dbpath, struct error *err) {
   int fd = open(dbpath, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   bool ok = (fd >= 0 && fsync(fd) == 0) || error_set(err, ERR_OperationFailed, "Failed to sync %s: %m", dbpath);
   if (fd >= 0) (void)close(fd);
   return ok;
 }
 
-static bool remove_file(const char *path, struct error *err) {
+[[nodiscard]] static bool remove_file(const char *path, struct error *err) {
   return unlink(path) == 0 || errno == ENOENT || error_set(err, ERR_OperationFailed, "Failed to remove %s: %m", path);
 }
 

@@ -7,8 +7,8 @@
 
 #include "common/base/error.h"
 
-bool discard_begin(const char *dbpath, struct error *err);
+[[nodiscard]] bool discard_begin(const char *dbpath, struct error *err);
 // Removes the files if discard_begin() was called, and does nothing otherwise. No file of the store may be open.
-bool discard_complete(const char *dbpath, struct error *err);
+[[nodiscard]] bool discard_complete(const char *dbpath, struct error *err);
 
 #endif

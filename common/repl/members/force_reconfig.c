@@ -124,8 +124,8 @@ bool survivors_left_behind(const struct repl *r, const bson_t *told) {
   return config_set_id(r->config, &own) && doc_oid(told, "formerId", &former) && bson_oid_equal(&own, &former);
 }
 
-static bool ask(struct operation *op, struct repl *r, const char *host, bool suspend, const bson_t **reply,
-                struct error *err) {
+[[nodiscard]] static bool ask(struct operation *op, struct repl *r, const char *host, bool suspend,
+                              const bson_t **reply, struct error *err) {
   bson_t *body = doc_of_int32(op->arena, "_isSelf", 1);
   if (suspend) BSON_APPEND_BOOL(body, "suspend", true);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
@@ -133,7 +133,8 @@ static bool ask(struct operation *op, struct repl *r, const char *host, bool sus
 }
 
 // Rejects a host whose data cannot be compared with this member's. A recovery would discard its writes unnoticed.
-static bool check_lineage(const struct repl *r, const char *host, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_lineage(const struct repl *r, const char *host, const bson_t *reply,
+                                        struct error *err) {
   bson_oid_t own, id;
   if (!config_set_id(r->config, &own) || !doc_oid(reply, "replicaSetId", &id) || bson_oid_equal(&own, &id)) return true;
   if (survivors_left_behind(r, reply))
@@ -146,8 +147,8 @@ static bool check_lineage(const struct repl *r, const char *host, const bson_t *
 }
 
 // Fills `out` from the reply to _isSelf of a host with data. Fails if a recovery could discard that host's writes.
-static bool read_survivor(const struct repl *r, const char *host, const bson_t *reply, struct survivor *out,
-                          struct error *err) {
+[[nodiscard]] static bool read_survivor(const struct repl *r, const char *host, const bson_t *reply,
+                                        struct survivor *out, struct error *err) {
   if (!check_lineage(r, host, reply, err)) return false;
   // Two survivors with equal logs would each choose themselves, and the set would split.
   if (doc_bool(reply, "comparing", false))
@@ -176,7 +177,8 @@ static bool read_survivor(const struct repl *r, const char *host, const bson_t *
 // --- forcing the configuration ---
 
 // Forwards the command to another member. Returns false without setting `err` if that member does not reply.
-static bool pass_on(struct operation *op, struct repl *r, const char *host, const bson_t *given, struct error *err) {
+[[nodiscard]] static bool pass_on(struct operation *op, struct repl *r, const char *host, const bson_t *given,
+                                  struct error *err) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
   BSON_APPEND_DOCUMENT(body, "replSetReconfig", given);
@@ -209,13 +211,14 @@ static void end_caretaking(struct repl *r) {
 
 // Returns true if the leader has stopped leading. It may then have passed the command on to this member, and it rejects
 // the same command from here. This member notices the silence only after half an election timeout. Yields.
-static bool leader_falls_silent(struct operation *op, const struct repl *r, struct error *err) {
+[[nodiscard]] static bool leader_falls_silent(struct operation *op, const struct repl *r, struct error *err) {
   return !active_leader(r) || (op_sleep(op, (int64_t)r->election.timeout_ms, err) && !active_leader(r));
 }
 
 enum outcome { NOBODY_LEADS, SELF_LEADS, DONE, FAILED };
 
-static enum outcome leave_to_primary(struct operation *op, struct repl *r, const bson_t *given, struct error *err) {
+[[nodiscard]] static enum outcome leave_to_primary(struct operation *op, struct repl *r, const bson_t *given,
+                                                   struct error *err) {
   int64_t handover_end = loop_now_ms(r->loop) + 2 * (int64_t)r->election.timeout_ms;
   while (is_led(r)) {
     if (consensus_caretaker(r->consensus) && loop_now_ms(r->loop) >= handover_end) end_caretaking(r);
@@ -240,8 +243,8 @@ static bool is_newer(const struct position *a, const struct position *b) {
 }
 
 // Rejects a host that has not replied, unless it is certain that no daemon runs there. `why` is the error of the request.
-static bool check_stopped(struct operation *op, struct repl *r, const char *host, const struct error *why,
-                          struct error *err) {
+[[nodiscard]] static bool check_stopped(struct operation *op, struct repl *r, const char *host, const struct error *why,
+                                        struct error *err) {
   bool stopped = remote_is_refused(op, r->remotes, host, ASK_MS);
   if (!op_check(op, err)) return false;
   return stopped || error_set(err, ERR_NodeNotFound,
@@ -257,8 +260,8 @@ struct comparison {
 };
 
 // Fills in the survivors of the new configuration.
-static bool gather(struct operation *op, struct repl *r, const bson_t *config, bool suspend, struct comparison *c,
-                   struct error *err) {
+[[nodiscard]] static bool gather(struct operation *op, struct repl *r, const bson_t *config, bool suspend,
+                                 struct comparison *c, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   bool electable = false;
@@ -284,7 +287,7 @@ static bool gather(struct operation *op, struct repl *r, const bson_t *config, b
   return true;
 }
 
-static bool check_distinct(const struct survivor *others, size_t n, struct error *err) {
+[[nodiscard]] static bool check_distinct(const struct survivor *others, size_t n, struct error *err) {
   for (const struct survivor *a = others; a < others + n; a++) {
     for (const struct survivor *b = others; b < a; b++)
       if (a->id == b->id)
@@ -299,8 +302,8 @@ static int readiness(const struct survivor *s) {
 }
 
 // Returns the survivor with the newest log. Fails if that survivor cannot become primary, because its writes would be lost.
-static const struct survivor *choose_leader(const struct survivor *self, const struct survivor *others, size_t n,
-                                            struct error *err) {
+[[nodiscard]] static const struct survivor *choose_leader(const struct survivor *self, const struct survivor *others,
+                                                          size_t n, struct error *err) {
   const struct survivor *best = self;
   bool any_leads = self->can_lead;
   for (const struct survivor *s = others; s < others + n; s++) {
@@ -319,8 +322,8 @@ static const struct survivor *choose_leader(const struct survivor *self, const s
   return NULL;
 }
 
-static bool compare(struct operation *op, struct repl *r, const bson_t *config, bool suspend, struct comparison *c,
-                    struct error *err) {
+[[nodiscard]] static bool compare(struct operation *op, struct repl *r, const bson_t *config, bool suspend,
+                                  struct comparison *c, struct error *err) {
   r->forced.comparing = true;
   bool gathered = gather(op, r, config, suspend, c, err);
   r->forced.comparing = false;
@@ -343,7 +346,7 @@ static void mark_forced(struct repl *r, bson_t *config, uint64_t term) {
   if (bson_iter_init_find(&it, config, "term")) bson_iter_overwrite_int32(&it, (int32_t)term);
 }
 
-static bool check_may_lead(const struct repl *r, struct error *err) {
+[[nodiscard]] static bool check_may_lead(const struct repl *r, struct error *err) {
   if (is_led(r)) return error_set(err, ERR_ConfigurationInProgress, "the set has a primary again");
   const char *obstacle = standing_obstacle(r);
   if (obstacle) return error_set(err, ERR_NodeNotElectable, "%s has to become primary, but %s", r->self, obstacle);
@@ -367,8 +370,8 @@ static uint64_t known_term(const struct repl *r) {
 
 // Makes this member the only voter. Nothing may yield between check_may_lead() and consensus_force(), because this
 // member could vote for another candidate in between.
-static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others, size_t n,
-                  struct error *err) {
+[[nodiscard]] static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others,
+                                size_t n, struct error *err) {
   uint64_t term = known_term(r);
   struct members members = {0};
   if (!check_may_lead(r, err)) return false;

@@ -92,8 +92,8 @@ void initial_sync_free(struct initial_sync *s) {
 
 // Sends a request to the source, and repeats it after a broken connection, which every request allows.
 // initial_sync_leader_changed() ends the attempt if the source is no longer the leader.
-static bool ask(struct operation *op, struct repl *r, bson_t *body, int64_t timeout_ms, const bson_t **reply,
-                struct error *err) {
+[[nodiscard]] static bool ask(struct operation *op, struct repl *r, bson_t *body, int64_t timeout_ms,
+                              const bson_t **reply, struct error *err) {
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = timeout_ms};
   for (int64_t failing = 0;;) {
     if (remote_call(op, r->remotes, r->sync->host, &cmd, reply, err)) return true;
@@ -124,7 +124,7 @@ static bool take_list(struct initial_sync *s, const bson_t *reply) {
   return s->n_files && !strcmp(s->files[s->n_files - 1].name, "catalog.sqlite");
 }
 
-static bool take_begin(struct initial_sync *s, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool take_begin(struct initial_sync *s, const bson_t *reply, struct error *err) {
   bson_value_t members;
   bson_t last;
   bson_iter_t wall;
@@ -152,7 +152,7 @@ static bool take_begin(struct initial_sync *s, const bson_t *reply, struct error
   return true;
 }
 
-static bool begin(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool begin(struct operation *op, struct repl *r, struct error *err) {
   bson_t body = BSON_INITIALIZER;
   const bson_t *reply;
   BSON_APPEND_INT32(&body, "_initialSyncBegin", 1);
@@ -173,7 +173,7 @@ static bool begin(struct operation *op, struct repl *r, struct error *err) {
   return true;
 }
 
-static bool end(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool end(struct operation *op, struct repl *r, struct error *err) {
   bson_t body = BSON_INITIALIZER;
   const bson_t *reply;
   BSON_APPEND_INT32(&body, "_initialSyncEnd", 1);
@@ -249,7 +249,7 @@ static void run_keep(void *arg) {
   store_generation_keep(j->r->dbpath, j->r->sync->generation);
 }
 
-static bool in_pool(struct operation *op, struct repl *r, void (*job)(void *arg), struct error *err) {
+[[nodiscard]] static bool in_pool(struct operation *op, struct repl *r, void (*job)(void *arg), struct error *err) {
   struct pool_job j = {.r = r, .err = err};
   op_run_in_pool(op, job, &j);
   return j.ok;
@@ -265,8 +265,8 @@ static void tell_progress(struct initial_sync *s) {
 }
 
 // Copies the next part of a file, and sets *more if another part follows.
-static bool copy_part(struct operation *op, struct repl *r, struct pool_job *j, size_t i, bool *more,
-                      struct error *err) {
+[[nodiscard]] static bool copy_part(struct operation *op, struct repl *r, struct pool_job *j, size_t i, bool *more,
+                                    struct error *err) {
   bson_t body = BSON_INITIALIZER;
   const bson_t *reply;
   bson_value_t data;
@@ -296,7 +296,7 @@ static bool copy_part(struct operation *op, struct repl *r, struct pool_job *j, 
   return j->ok;
 }
 
-static bool copy_file(struct operation *op, struct repl *r, size_t i, struct error *err) {
+[[nodiscard]] static bool copy_file(struct operation *op, struct repl *r, size_t i, struct error *err) {
   struct pool_job j = {.r = r, .file = &r->sync->files[i], .err = err};
   op_run_in_pool(op, run_open, &j);
   bool ok = j.ok, more = ok;
@@ -310,7 +310,7 @@ static bool copy_file(struct operation *op, struct repl *r, size_t i, struct err
   return ok;
 }
 
-static bool copy_all(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool copy_all(struct operation *op, struct repl *r, struct error *err) {
   struct initial_sync *s = r->sync;
   if (!in_pool(op, r, run_prepare, err)) return false;
   for (size_t i = 0; i < s->n_files; i++)
@@ -322,7 +322,7 @@ static bool copy_all(struct operation *op, struct repl *r, struct error *err) {
 
 // Passes the snapshot to Raft. Nothing yields after the last checks, so no entry is being applied at that moment, and
 // the source of the copy is still the leader.
-static bool install(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool install(struct operation *op, struct repl *r, struct error *err) {
   struct initial_sync *s = r->sync;
   for (int64_t begun = loop_now_ms(op->loop);
        r->apply.fiber_runs || (!consensus_leader(r->consensus) && loop_now_ms(op->loop) - begun < PATIENCE_MS);)
@@ -398,7 +398,7 @@ static void start_fiber(struct repl *r) {
   r->sync->op = repl_job(r, "initialSync", sync_fiber, r);
 }
 
-static bool attempt(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool attempt(struct operation *op, struct repl *r, struct error *err) {
   return begin(op, r, err) && copy_all(op, r, err) && install(op, r, err);
 }
 

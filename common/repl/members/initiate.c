@@ -27,8 +27,8 @@ static void default_config(const struct repl *r, bson_t *out) {
 // Queries the identity of every member. All must reply, and none may be in a set. Fills in the members and this
 // member's host. A member also reports that it is initiated while replSetInitiate is running, so the later of two
 // concurrent initiations notices the earlier one.
-static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, struct members *members,
-                    const char **self, struct error *err) {
+[[nodiscard]] static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, struct members *members,
+                                  const char **self, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   *self = NULL;
@@ -50,8 +50,8 @@ static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, 
 
 // Stores this member's identity and configuration, and joins the set. `first` is the log's first entry, which lists the
 // founding members. It is NULL for a member that is added later, which receives the whole log from its leader.
-static bool begin_set(struct operation *op, struct repl *r, const char *self, const bson_t *config, struct entry *first,
-                      struct error *err) {
+[[nodiscard]] static bool begin_set(struct operation *op, struct repl *r, const char *self, const bson_t *config,
+                                    struct entry *first, struct error *err) {
   char *copy = string_new("%s", self);
   free(r->self);
   r->self = copy;
@@ -74,7 +74,7 @@ static bool begin_set(struct operation *op, struct repl *r, const char *self, co
   return repl_join(op, r, first ? &founding : &joining, err);
 }
 
-static bool found_set(struct operation *op, struct repl *r, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool found_set(struct operation *op, struct repl *r, const bson_t *config, struct error *err) {
   struct members members = {0};
   const char *self;
   bool ok = ask_all(op, r, config, &members, &self, err);
@@ -101,7 +101,7 @@ static void await_others(struct operation *op, struct repl *r, const struct memb
 
 // Turns the Raft group of a former standalone server into the set (standalone.h). The other members are then added to
 // it like any new member.
-static bool convert_standalone(struct operation *op, struct repl *r, bson_t *config, struct error *err) {
+[[nodiscard]] static bool convert_standalone(struct operation *op, struct repl *r, bson_t *config, struct error *err) {
   struct members members __attribute__((cleanup(members_free))) = {0}, moves = {0};
   const char *self;
   bool timed_out = false;

@@ -5,6 +5,6 @@
 #include "common/repl/repl.h"
 
 // Initiates a set whose only member is this one, under the name `host`. Does not contact that address. May yield.
-bool repl_initiate_alone(struct operation *op, struct repl *r, const char *host, struct error *err);
+[[nodiscard]] bool repl_initiate_alone(struct operation *op, struct repl *r, const char *host, struct error *err);
 
 #endif

@@ -58,7 +58,7 @@ static void assign(struct survey *s, struct place *p, const struct member *m) {
   if (strcmp(m->address, p->host) != 0) p->former = arena_strdup(s->arena, m->address);
 }
 
-static bool assign_answers(struct survey *s, struct error *err) {
+[[nodiscard]] static bool assign_answers(struct survey *s, struct error *err) {
   const struct members *members = consensus_members(s->r->consensus);
   for (struct place *p = s->places; p < s->places + s->n; p++) {
     struct error ignored;
@@ -96,7 +96,7 @@ static void assign_silent(struct survey *s) {
   }
 }
 
-static bool check_answer(const struct repl *r, const struct place *p, struct error *err) {
+[[nodiscard]] static bool check_answer(const struct repl *r, const struct place *p, struct error *err) {
   const char *set = doc_str(p->reply, "set", "");
   if (strcmp(set, r->set_name) != 0)
     return error_set(err, ERR_InvalidReplicaSetConfig, "%s was started for the replica set \"%s\", not \"%s\"", p->host,
@@ -105,7 +105,8 @@ static bool check_answer(const struct repl *r, const struct place *p, struct err
 }
 
 // A copy of a running member must not join the original's set, because the two would cast the same vote twice.
-static bool check_not_copied(struct operation *op, struct repl *r, const struct place *p, struct error *err) {
+[[nodiscard]] static bool check_not_copied(struct operation *op, struct repl *r, const struct place *p,
+                                           struct error *err) {
   const bson_t *original = ask(op, r, p->former);
   if (!original || identity_raft_id(original, p->former) != p->id ||
       doc_i64(original, "process", 0) == doc_i64(p->reply, "process", 0))
@@ -153,7 +154,7 @@ static bool only_voter_leaves(const struct survey *s) {
 }
 
 // A copy that kept the original's address could take the original's members with it.
-static bool check_copy_moves(const struct survey *s, struct error *err) {
+[[nodiscard]] static bool check_copy_moves(const struct survey *s, struct error *err) {
   const struct place *own = place_of(s, s->r->id);
   if (!s->r->members.copy || (own && own->former)) return true;
   return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
@@ -161,7 +162,8 @@ static bool check_copy_moves(const struct survey *s, struct error *err) {
                    "original and restart this member");
 }
 
-static bool check_places(struct operation *op, const struct survey *s, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool check_places(struct operation *op, const struct survey *s, const bson_t *config,
+                                       struct error *err) {
   if (!place_of(s, s->r->id)) return config_elects(s->r, config, NULL, err);
   for (const struct place *p = s->places; p < s->places + s->n; p++)
     if (p->reply && !check_answer(s->r, p, err)) return false;

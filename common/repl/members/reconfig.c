@@ -18,7 +18,8 @@ enum {
 };
 
 // A host that does not answer could be the voter with the same _id, or its empty replacement.
-static bool check_replaces_no_voter(const struct repl *r, const struct config_member *silent, struct error *err) {
+[[nodiscard]] static bool check_replaces_no_voter(const struct repl *r, const struct config_member *silent,
+                                                  struct error *err) {
   struct config_member before;
   if (!config_find_voter(r->config, silent->id, &before) || !silent->votes || !strcmp(before.host, silent->host))
     return true;
@@ -30,8 +31,8 @@ static bool check_replaces_no_voter(const struct repl *r, const struct config_me
 
 // Checks that each new member of the configuration can join the set. A member that does not reply is accepted, because
 // it is added only when it replies, and it has no vote until then.
-static bool ask_each(struct operation *op, struct repl *r, const bson_t *config, struct members *known, bool force,
-                     struct error *err) {
+[[nodiscard]] static bool ask_each(struct operation *op, struct repl *r, const bson_t *config, struct members *known,
+                                   bool force, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   while (config_next_member(config, &walk, &m)) {
@@ -63,8 +64,8 @@ static void find_joining(const struct repl *r, const bson_t *config, const struc
   }
 }
 
-static bool ask_new(struct operation *op, struct repl *r, const bson_t *config, const struct members *moves, bool force,
-                    struct members *joining, struct error *err) {
+[[nodiscard]] static bool ask_new(struct operation *op, struct repl *r, const bson_t *config,
+                                  const struct members *moves, bool force, struct members *joining, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   struct members known = {0};
@@ -98,7 +99,7 @@ bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term, c
 
 // A forced configuration may have any version, which is then raised by a large random amount. The result supersedes the
 // configuration of a member that was down, and it orders two configurations that are forced at the same time.
-static bool raise_version(const struct repl *r, bson_t *config, struct error *err) {
+[[nodiscard]] static bool raise_version(const struct repl *r, bson_t *config, struct error *err) {
   int64_t old = doc_i64(r->config, "version", 1), version = doc_i64(config, "version", 1);
   version = (version > old ? version : old) + FORCED_VERSIONS + (int64_t)(random_u64() % FORCED_VERSIONS);
   bson_iter_t it;
@@ -109,7 +110,7 @@ static bool raise_version(const struct repl *r, bson_t *config, struct error *er
   return true;
 }
 
-static bool check_version(const struct repl *r, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool check_version(const struct repl *r, const bson_t *config, struct error *err) {
   int64_t old = doc_i64(r->config, "version", 1), version = doc_i64(config, "version", 1);
   return version > old ||
          error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
@@ -127,7 +128,7 @@ static void renew_id(const struct repl *r, bson_t *config) {
     config_put_set_id(config, &own);
 }
 
-static bool names_self(const struct repl *r, const bson_t *config, struct error *err) {
+[[nodiscard]] static bool names_self(const struct repl *r, const bson_t *config, struct error *err) {
   struct error why = {0};
   if (config_elects(r, config, r->self, &why) || why.code != ERR_NodeNotFound) return true;
   *err = why;
@@ -159,8 +160,8 @@ static void start_watch(struct repl *r, const bson_t *config) {
 
 // A replacement does not vote until it has the data. If several voters were replaced at once, the primary alone could
 // acknowledge majority writes meanwhile.
-static bool check_one_voter_leaves(const struct repl *r, const bson_t *config, const struct members *moves,
-                                   struct error *err) {
+[[nodiscard]] static bool check_one_voter_leaves(const struct repl *r, const bson_t *config,
+                                                 const struct members *moves, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m, next;
   size_t leaving = 0;
@@ -176,8 +177,8 @@ static bool check_one_voter_leaves(const struct repl *r, const bson_t *config, c
 }
 
 // Checks and completes a configuration that takes effect through the log. Fills in `moves`. May yield on a primary.
-static bool prepare_entry(struct operation *op, struct repl *r, bson_t *config, bool force, struct members *moves,
-                          struct error *err) {
+[[nodiscard]] static bool prepare_entry(struct operation *op, struct repl *r, bson_t *config, bool force,
+                                        struct members *moves, struct error *err) {
   if (!config_may_follow(r->config, config, force, err)) return false;
   if (repl_is_primary(r)) move_find_running(op, r, config, moves);
   const struct member *own = members_find(moves, r->id);
@@ -190,7 +191,8 @@ static bool prepare_entry(struct operation *op, struct repl *r, bson_t *config, 
 
 // The caller excludes other reconfigurations, because this function yields between the check of the version and the
 // write.
-static bool reconfigure(struct operation *op, struct repl *r, const bson_t *given, bool force, struct error *err) {
+[[nodiscard]] static bool reconfigure(struct operation *op, struct repl *r, const bson_t *given, bool force,
+                                      struct error *err) {
   bson_t *config = arena_bson(op->arena);
   if (!config_normalize(r, op->arena, given, repl_term(r), config, err)) return false;
   renew_id(r, config);

@@ -34,10 +34,10 @@ void script_data_free(struct repl *r); // Does nothing unless the member holds s
 // Returns the term in which the member would lead after script_data_keep().
 int64_t script_data_next_term(const struct repl *r);
 // Starts the hidden group. May yield.
-bool script_data_keep(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool script_data_keep(struct operation *op, struct repl *r, struct error *err);
 // Keeps the note valid while script_data_keep() raises the term. Both must be in one write of the log.
 void script_data_renew(struct repl *r, uint64_t term);
 // Turns the member into a new one. A failure changes nothing, and a crash leaves either state. May yield.
-bool script_data_discard(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool script_data_discard(struct operation *op, struct repl *r, struct error *err);
 
 #endif

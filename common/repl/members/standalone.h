@@ -15,13 +15,13 @@
 
 // Initiates the hidden set if necessary, and waits until the member can serve. Afterwards, the member is either primary
 // or read-only. Fails if the member needs its set to recover its data. May yield.
-bool standalone_start(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool standalone_start(struct operation *op, struct repl *r, struct error *err);
 
 // Returns true if a standalone server's directory is opened with --replSet, and its store has no collection or user.
 // Call it before repl_start(). Blocks.
 bool standalone_may_be_empty(const struct repl_options *o);
 // Replays the log of such a directory. If it still has no data, discards it, so that the server can join another
 // member's set. In either case, the caller must then close the store and open it again. May yield.
-bool standalone_discard_if_empty(struct operation *op, const struct repl_options *o, struct error *err);
+[[nodiscard]] bool standalone_discard_if_empty(struct operation *op, const struct repl_options *o, struct error *err);
 
 #endif

@@ -60,14 +60,14 @@ static bool needs_only_primary(const struct repl *r, const bson_t *concern) {
   return iter_is_number(&w) && iter_i64(&w) <= 1;
 }
 
-static bool stepped_down(struct error *err) {
+[[nodiscard]] static bool stepped_down(struct error *err) {
   return error_set(err, ERR_InterruptedDueToReplStateChange, "Primary stepped down while waiting for replication");
 }
 
 // Waits until all published entries are applied, and for the write concern of the last one. They include the entries
 // that the command has seen in `term`, unless that term has ended.
-static bool await_published(struct operation *op, struct repl *r, uint64_t term, const bson_t *concern,
-                            struct error *err) {
+[[nodiscard]] static bool await_published(struct operation *op, struct repl *r, uint64_t term, const bson_t *concern,
+                                          struct error *err) {
   const struct published *last = r->publisher->last;
   uint64_t index = last ? last->index : r->apply.index;
   if (r->role.leading != term) return stepped_down(err);
@@ -84,7 +84,7 @@ static bool await_published(struct operation *op, struct repl *r, uint64_t term,
   return true;
 }
 
-static bool confirm_primary(struct operation *op, struct repl *r, struct error *err) {
+[[nodiscard]] static bool confirm_primary(struct operation *op, struct repl *r, struct error *err) {
   return repl_confirm(op, r, err) || (err->code == ERR_NotWritablePrimary && stepped_down(err));
 }
 

@@ -7,7 +7,8 @@
 // Like write_commit(), but fails with WriteConcernFailed if the set commits nothing for `limit_ms` while the write awaits
 // a majority. 0 means no limit. The proposals then keep their locks and their memory until they are applied or lost.
 // Sets *proposed if this call has proposed the last changes.
-bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed, struct error *err);
+[[nodiscard]] bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed,
+                                       struct error *err);
 // Like write_lock_session(), but ignores the lock of an earlier txnNumber whose command has given up after its wtimeout.
 // Drivers reuse such a session at once. The log keeps the two writes in order. Does not yield.
 [[nodiscard]] bool write_lock_retryable(struct write *w, const uint8_t lsid[16], int64_t txn_number);
@@ -26,8 +27,9 @@ void commit_stall_advance(struct commit_stall *stall, const struct repl *r, int6
 
 // A commit quorum is the document {w: <quorum>}, with a number, "majority", "votingMembers" or the name of a mode.
 // Fails with UnsatisfiableCommitQuorum or UnknownReplWriteConcern if the set cannot satisfy it. Does not yield.
-bool repl_check_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct error *err);
+[[nodiscard]] bool repl_check_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct error *err);
 // Waits until the quorum has applied the entry at `index`. Does not wait if the set cannot satisfy the quorum.
-bool repl_wait_quorum(struct operation *op, struct repl *r, uint64_t index, const bson_t *quorum, struct error *err);
+[[nodiscard]] bool repl_wait_quorum(struct operation *op, struct repl *r, uint64_t index, const bson_t *quorum,
+                                    struct error *err);
 
 #endif

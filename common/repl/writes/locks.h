@@ -72,11 +72,11 @@ void lock_forget(struct lock_table *t, struct lock *l, uint64_t writer);
 bool lock_intended(const struct lock *l, uint64_t writer);
 // Waits until lock_take() would succeed for this writer. Unless `ms` is negative, it gives up after that time, sets
 // *timed_out and returns false without an error.
-bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
-               struct error *err);
+[[nodiscard]] bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms,
+                             bool *timed_out, struct error *err);
 // Works like lock_wait() for an owner with the writer and the flags of `o`.
-bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode, int64_t ms,
-                  bool *timed_out, struct error *err);
+[[nodiscard]] bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode,
+                                int64_t ms, bool *timed_out, struct error *err);
 bool lock_is_namespace(const struct lock *l);
 bool lock_has_writer(const struct lock *l, uint64_t writer); // Returns true if a proposal of the writer holds it.
 
@@ -98,8 +98,8 @@ void lock_seal(struct lock_owner *o);
 // accordingly. The writes of other transactions wait meanwhile. The wait ends when the oldest of the sealed transactions
 // that it finds at first has been sealed for `limit_ms`, so a stuck transaction causes no further waits. Fails only if the
 // operation is interrupted.
-bool lock_await_sealed(struct operation *op, struct lock_owner *o, int64_t limit_ms, bool *none_left,
-                       struct error *err);
+[[nodiscard]] bool lock_await_sealed(struct operation *op, struct lock_owner *o, int64_t limit_ms, bool *none_left,
+                                     struct error *err);
 
 // Calls fn for each namespace that is locked exclusively. It visits all locks.
 void lock_each_exclusive_namespace(const struct lock_table *t, void (*fn)(void *ctx, const char *ns, size_t len),

@@ -19,7 +19,8 @@
 void write_seal(struct write *w);
 
 // Calls lock_await_sealed() (locks.h) for a patient write whose only lock is an exclusive namespace lock. May yield.
-bool write_await_sealed(struct operation *op, struct write *w, int64_t limit_ms, bool *none_left, struct error *err);
+[[nodiscard]] bool write_await_sealed(struct operation *op, struct write *w, int64_t limit_ms, bool *none_left,
+                                      struct error *err);
 
 // Records that the entry that `w` has just proposed merges the files `from` into the file `to`. The caller must not have
 // yielded since write_await_sealed() has set *none_left. Does not yield.

@@ -22,8 +22,9 @@ void repl_mark_pending_unawaited(struct repl *r) {
     proposal_mark_unawaited(ps, p);
 }
 
-static bool await_while(struct operation *op, struct repl *r, bool (*pending)(const struct proposals *ps, uint64_t ts),
-                        uint64_t ts, struct error *err) {
+[[nodiscard]] static bool await_while(struct operation *op, struct repl *r,
+                                      bool (*pending)(const struct proposals *ps, uint64_t ts), uint64_t ts,
+                                      struct error *err) {
   struct proposals *ps = &r->proposals;
   uint64_t term = ps->term;
   WAITING(op, replication, "a majority of the replica set to store an earlier write");

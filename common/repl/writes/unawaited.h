@@ -12,11 +12,11 @@ uint64_t repl_newest_unawaited(const struct repl *r);
 void repl_mark_pending_unawaited(struct repl *r);
 // Waits until the proposals up to the cluster time `ts` are applied. Fails with NotWritablePrimary or ShutdownInProgress
 // if the term ends during the wait. Does not yield if `ts` is 0.
-bool repl_await_proposals(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
+[[nodiscard]] bool repl_await_proposals(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
 
 // These work like repl_newest_unawaited() and repl_await_proposals(), but for a write that sees the overlay. A published
 // proposal counts as applied (rule U7 in overlay/overlay.h).
 uint64_t repl_newest_hidden(const struct repl *r);
-bool repl_await_hidden(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
+[[nodiscard]] bool repl_await_hidden(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
 
 #endif

@@ -16,7 +16,7 @@ enum {
   ASK_TIMEOUT_MS = 2000,
 };
 
-static bool not_primary(const struct repl *r, struct error *err) {
+[[nodiscard]] static bool not_primary(const struct repl *r, struct error *err) {
   if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
   return error_set(err, ERR_NotWritablePrimary, "not primary");
 }
@@ -67,7 +67,7 @@ static void call_roll_if_due(struct repl *r, uint64_t round) {
 
 // Only a round or a barrier that begins after the call counts. The requests that arrive during one share the next one.
 // A slow roll call continues beside the barrier, so that distant members cost one round trip and no further delay.
-static bool confirm(struct operation *op, struct repl *r, bool calls_roll, struct error *err) {
+[[nodiscard]] static bool confirm(struct operation *op, struct repl *r, bool calls_roll, struct error *err) {
   if (!repl_in_office(r)) return not_primary(r, err);
   if (consensus_alone(r->consensus)) return op_check(op, err); // the only voter cannot have been replaced
   calls_roll = calls_roll && may_call_roll(r);

@@ -398,7 +398,7 @@ void write_abandon(struct write *w) {
 
 // --- proposing and waiting ---
 
-static bool say_failed(struct write *w, struct error *err) {
+[[nodiscard]] static bool say_failed(struct write *w, struct error *err) {
   int32_t code = w->failed;
   w->failed = 0;
   if (code == ERR_InvalidPath || code == ERR_UserDataInconsistent || code == ERR_NonExistentPath)
@@ -417,8 +417,8 @@ bool write_propose(struct write *w, struct error *err) {
 
 // Fails if the proposal awaits a majority and the set has committed nothing for `limit_ms`, unless that is 0. The time
 // that this member needs to apply the entry does not count, because a large write on a healthy set must not time out.
-static bool await_proposal(struct operation *op, const struct write *w, struct proposal *p, int64_t limit_ms,
-                           struct error *err) {
+[[nodiscard]] static bool await_proposal(struct operation *op, const struct write *w, struct proposal *p,
+                                         int64_t limit_ms, struct error *err) {
   const struct repl *r = w->repl;
   struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
   WAITING(op, replication, NULL);
@@ -436,7 +436,7 @@ static bool await_proposal(struct operation *op, const struct write *w, struct p
 }
 
 // Waits until the proposals are applied or published. Refused proposals are in no log, so they count as never proposed.
-static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, struct error *err) {
+[[nodiscard]] static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, struct error *err) {
   int32_t lost = 0, refused = 0;
   bool ok = true;
   if (w->n_sent) w->last_index = w->awaited_index;
@@ -462,8 +462,8 @@ static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, s
   return say_failed(w, err);
 }
 
-static bool propose_and_wait(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed,
-                             struct error *err) {
+[[nodiscard]] static bool propose_and_wait(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed,
+                                           struct error *err) {
   struct error refusal;
   *proposed = write_propose(w, &refusal);
   // An unknown outcome of an earlier proposal takes precedence over the refusal of the last one.
@@ -482,13 +482,14 @@ bool write_commit(struct operation *op, struct write *w, struct error *err) {
   return write_commit_within(op, w, 0, &proposed, err);
 }
 
-static bool await_lock(struct operation *op, const struct write *w, int64_t ms, bool *timed_out, struct error *err) {
+[[nodiscard]] static bool await_lock(struct operation *op, const struct write *w, int64_t ms, bool *timed_out,
+                                     struct error *err) {
   const struct lock_owner o = {.writer = w->writer, .held = w->held, .passes = w->sees_overlay, .patient = w->patient};
   return lock_wait_as(op, w->refused, &o, w->refused_mode, ms, timed_out, err);
 }
 
 // Waits briefly for a namespace lock. A transaction never waits for any other lock, because that could deadlock.
-static bool wait_held(struct operation *op, struct write *w, struct error *err) {
+[[nodiscard]] static bool wait_held(struct operation *op, struct write *w, struct error *err) {
   if (!lock_is_namespace(w->refused))
     return error_set(err, ERR_WriteConflict,
                      "Caused by :: Write conflict during plan execution and yielding is disabled. :: Please retry your "
@@ -502,7 +503,7 @@ static bool wait_held(struct operation *op, struct write *w, struct error *err) 
 
 // Waits for an exclusive namespace lock. An abandoned transaction must not stop other writers through this wait. They
 // are therefore blocked only half of the time, and the transaction is eventually aborted.
-static bool wait_alone(struct operation *op, struct write *w, struct error *err) {
+[[nodiscard]] static bool wait_alone(struct operation *op, struct write *w, struct error *err) {
   int64_t patience = w->ps->patience_ms;
   for (int64_t waited = 0;;) {
     bool timed_out = false;
@@ -522,13 +523,13 @@ static bool wait_alone(struct operation *op, struct write *w, struct error *err)
   }
 }
 
-static bool wait_for_release(struct operation *op, struct write *w, struct error *err) {
+[[nodiscard]] static bool wait_for_release(struct operation *op, struct write *w, struct error *err) {
   if (w->held) return wait_held(op, w, err);
   if (!w->patient && w->refused_mode == LOCK_EXCLUSIVE && lock_is_namespace(w->refused)) return wait_alone(op, w, err);
   return await_lock(op, w, -1, NULL, err);
 }
 
-static bool wait_refused(struct operation *op, struct write *w, struct error *err) {
+[[nodiscard]] static bool wait_refused(struct operation *op, struct write *w, struct error *err) {
   if (w->sees_overlay && !lock_is_namespace(w->refused)) return await_lock(op, w, -1, NULL, err);
   overlay_begin_wait(w->repl);
   bool ok = wait_for_release(op, w, err);
@@ -560,8 +561,8 @@ uint64_t write_last_index(const struct write *w) {
   return w->last_index;
 }
 
-static bool admit(struct operation *op, struct repl *r, enum store_work work, enum space_level needed,
-                  struct error *err) {
+[[nodiscard]] static bool admit(struct operation *op, struct repl *r, enum store_work work, enum space_level needed,
+                                struct error *err) {
   struct proposals *ps = &r->proposals;
   for (int64_t since = clock_mono_ms();;) {
     enum store_wait why = store_why_wait(r->store, work, since);

@@ -66,7 +66,8 @@ uint64_t write_entry(struct write *w);
                                    const char *name); // Locks any other name, such as "config.chunks/<uuid>".
 // Repeats write_lock_namespace() and write_wait() until the write has the lock. It must be the statement's first lock,
 // because a wait releases the locks that have no change yet.
-bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive, struct error *err);
+[[nodiscard]] bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive,
+                                         struct error *err);
 // Calls fn for each namespace that any write has locked exclusively. These include all that are being created.
 void write_each_changing_namespace(const struct repl *r, void (*fn)(void *ctx, const char *ns, size_t len), void *ctx);
 // Makes write_wait() fail with LockTimeout after half a second, instead of aborting the transactions that block an
@@ -103,14 +104,14 @@ void write_of_move(struct write *w);        // Marks all changes as fromMigrate 
 bool write_is_empty(const struct write *w); // Returns true if there are no unproposed changes.
 
 // Proposes the changes and waits until they are applied. If a lock was not available, it then waits until that is free.
-bool write_wait(struct operation *op, struct write *w, struct error *err);
+[[nodiscard]] bool write_wait(struct operation *op, struct write *w, struct error *err);
 // Proposes the changes and waits until they are applied. The locks are then released, and the write can be reused.
 // Fails with NotWritablePrimary if the unproposed changes were not written, and with InterruptedDueToReplStateChange if
 // the outcome is unknown. A command must not reply NotWritablePrimary if an earlier part of it was proposed
 // (write_last_index()), because a router would send the whole command again.
-bool write_commit(struct operation *op, struct write *w, struct error *err);
+[[nodiscard]] bool write_commit(struct operation *op, struct write *w, struct error *err);
 // Proposes the changes without waiting. A later write_commit() waits for all proposals.
-bool write_propose(struct write *w, struct error *err);
+[[nodiscard]] bool write_propose(struct write *w, struct error *err);
 void write_abandon(struct write *w); // Discards the unproposed changes and releases their locks.
 // Returns the index of the last proposed entry, for the write concern and operationTime.
 uint64_t write_last_index(const struct write *w);
@@ -118,12 +119,12 @@ uint64_t write_last_index(const struct write *w);
 // Applies backpressure before a statement is evaluated. Waits while 32 MiB of entries are proposed but not applied,
 // while checkpoints are behind, and while writes are paused. Fails with OutOfDiskSpace if the disks of this member or of a majority
 // are nearly full.
-bool write_admit(struct operation *op, struct repl *r, struct error *err);
+[[nodiscard]] bool write_admit(struct operation *op, struct repl *r, struct error *err);
 struct batch_kind {
   bool is_bulk;      // the command has already worked for a time slice, so it also waits during a large checkpoint
   bool only_deletes; // the command is admitted with less free space
 };
 // Works like write_admit(), for a client's batch of statements.
-bool write_admit_batch(struct operation *op, struct repl *r, struct batch_kind kind, struct error *err);
+[[nodiscard]] bool write_admit_batch(struct operation *op, struct repl *r, struct batch_kind kind, struct error *err);
 
 #endif

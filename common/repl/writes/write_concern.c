@@ -91,7 +91,8 @@ static bool reached(const struct repl *r, const struct wanted *w, uint64_t index
 
 // Returns the tags of a named mode, or NULL if there is no such mode. The result is a copy, because the configuration
 // may be replaced during the wait.
-static const bson_t *find_mode(struct arena *a, const struct repl *r, const char *name, struct error *err) {
+[[nodiscard]] static const bson_t *find_mode(struct arena *a, const struct repl *r, const char *name,
+                                             struct error *err) {
   bson_t settings, modes, tags;
   if (doc_doc(r->config, "settings", &settings) && doc_doc(&settings, "getLastErrorModes", &modes) &&
       doc_doc(&modes, name, &tags))
@@ -101,8 +102,8 @@ static const bson_t *find_mode(struct arena *a, const struct repl *r, const char
 }
 
 // Parses a write concern. Sets *done if every applied write already satisfies it.
-static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, struct wanted *out, bool *done,
-                  struct error *err) {
+[[nodiscard]] static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, struct wanted *out,
+                                bool *done, struct error *err) {
   bson_iter_t w;
   bson_t tags;
   *out = (struct wanted){.name = "write concern"};
@@ -123,8 +124,8 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
   return true;
 }
 
-static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const struct wanted *w, int64_t timeout_ms,
-                     struct error *err) {
+[[nodiscard]] static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const struct wanted *w,
+                                   int64_t timeout_ms, struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
   bool announced = false;
   WAITING(op, replication, "the {detail} to be satisfied", .detail = w->name);
@@ -174,8 +175,8 @@ void commit_stall_advance(struct commit_stall *stall, const struct repl *r, int6
 
 // --- commit quorums ---
 
-static bool parse_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct wanted *out,
-                         struct error *err) {
+[[nodiscard]] static bool parse_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct wanted *out,
+                                       struct error *err) {
   const char *name = doc_str(quorum, "w", NULL);
   *out = (struct wanted){.name = "commit quorum"};
   if (!name)

@@ -4,7 +4,7 @@
 
 #include "common/bson/doc.h"
 
-static bool read_options(const bson_t *options, struct catalog_listing *l, struct error *err) {
+[[nodiscard]] static bool read_options(const bson_t *options, struct catalog_listing *l, struct error *err) {
   for (bson_iter_t it = doc_iter(options); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool *wanted = !strcmp(name, "shards")                   ? &l->shards
@@ -21,7 +21,8 @@ static bool read_options(const bson_t *options, struct catalog_listing *l, struc
 }
 
 // `listed` is the collection as listCollections shows it.
-static bool append_collection(struct catalog_listing *l, const char *db, const bson_t *listed, struct error *err) {
+[[nodiscard]] static bool append_collection(struct catalog_listing *l, const char *db, const bson_t *listed,
+                                            struct error *err) {
   static const char *const fields[] = {"type", "options", "info", "idIndex"};
   const char *ns = arena_printf(l->r->op->arena, "%s.%s", db, doc_str(listed, "name", ""));
   bson_t *row = ARENA_BCON(l->r->op->arena, "ns", BCON_UTF8(ns), "db", BCON_UTF8(db));
@@ -38,8 +39,8 @@ static bool append_collection(struct catalog_listing *l, const char *db, const b
 }
 
 // Runs a command of this daemon that replies with a list. Fails if the list exceeds one batch.
-static bool own_list(struct catalog_listing *l, const char *db, bson_t *body, const char *path, bson_iter_t *list,
-                     struct error *err) {
+[[nodiscard]] static bool own_list(struct catalog_listing *l, const char *db, bson_t *body, const char *path,
+                                   bson_iter_t *list, struct error *err) {
   bson_t *reply = arena_bson(l->r->op->arena);
   bson_iter_t it;
   if (l->r->has_read_preference) BSON_APPEND_DOCUMENT(body, "$readPreference", &l->r->read_preference);
@@ -50,7 +51,7 @@ static bool own_list(struct catalog_listing *l, const char *db, bson_t *body, co
          error_set(err, ERR_BSONObjectTooLarge, "$listClusterCatalog: %s has too many collections to be listed", db);
 }
 
-static bool list_database(struct catalog_listing *l, const char *db, struct error *err) {
+[[nodiscard]] static bool list_database(struct catalog_listing *l, const char *db, struct error *err) {
   bson_t *body = arena_bson(l->r->op->arena);
   bson_iter_t it;
   BCON_APPEND(body, "listCollections", BCON_INT32(1), "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");

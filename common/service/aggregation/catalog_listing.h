@@ -16,6 +16,6 @@ struct catalog_listing {
 };
 
 // Adds the stage's documents to l->rows. Fails if the options are invalid. May yield.
-bool catalog_listing_run(struct catalog_listing *l, const bson_value_t *options, struct error *err);
+[[nodiscard]] bool catalog_listing_run(struct catalog_listing *l, const bson_value_t *options, struct error *err);
 
 #endif

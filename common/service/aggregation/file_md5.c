@@ -10,7 +10,7 @@
 enum { CHUNKS_OUT_OF_ORDER = 10040, DATA_MISSING = 50848, DATA_NOT_BINARY = 50849 }; // error codes
 enum { MD5_BYTES = 16 };
 
-static const char *chunks_collection(const struct request *r, struct error *err) {
+[[nodiscard]] static const char *chunks_collection(const struct request *r, struct error *err) {
   bson_iter_t it;
   uint32_t len = 0;
   if (!doc_get(r->body, "root", &it)) return "fs.chunks";
@@ -27,11 +27,11 @@ static const bson_t *chunks_pipeline(const struct request *r) {
   return stages;
 }
 
-static bool digest_failed(struct error *err) {
+[[nodiscard]] static bool digest_failed(struct error *err) {
   return error_set(err, ERR_InternalError, "OpenSSL failed to compute an MD5 digest");
 }
 
-static bool add_chunk(EVP_MD_CTX *md5, const bson_t *chunk, int32_t number, struct error *err) {
+[[nodiscard]] static bool add_chunk(EVP_MD_CTX *md5, const bson_t *chunk, int32_t number, struct error *err) {
   bson_value_t data;
   if (doc_i64(chunk, "n", -1) != number)
     return error_set(err, CHUNKS_OUT_OF_ORDER, "The file's chunks are out of order: expected chunk %d", number);
@@ -41,8 +41,8 @@ static bool add_chunk(EVP_MD_CTX *md5, const bson_t *chunk, int32_t number, stru
   return EVP_DigestUpdate(md5, data.value.v_binary.data, data.value.v_binary.data_len) || digest_failed(err);
 }
 
-static bool digest_chunks(EVP_MD_CTX *md5, const struct pipeline_host *reads, struct foreign_read *chunks,
-                          bson_t *reply, struct error *err) {
+[[nodiscard]] static bool digest_chunks(EVP_MD_CTX *md5, const struct pipeline_host *reads, struct foreign_read *chunks,
+                                        bson_t *reply, struct error *err) {
   uint8_t sum[MD5_BYTES];
   char text[2 * MD5_BYTES + 1];
   int32_t n = 0;

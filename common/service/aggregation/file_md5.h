@@ -7,6 +7,6 @@
 #include "common/query/pipeline/pipeline.h"
 
 // Appends numChunks and md5 to the reply. `reads` comes from foreign_reads_new(). Yields.
-bool file_md5_run(struct request *r, const struct pipeline_host *reads, bson_t *reply, struct error *err);
+[[nodiscard]] bool file_md5_run(struct request *r, const struct pipeline_host *reads, bson_t *reply, struct error *err);
 
 #endif

@@ -41,7 +41,7 @@ struct call {
   struct error err;
 };
 
-static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error *err) {
   bson_t cursor, batch;
   if (!doc_doc(reply, "cursor", &cursor) ||
       (!doc_doc(&cursor, "firstBatch", &batch) && !doc_doc(&cursor, "nextBatch", &batch))) {
@@ -71,7 +71,7 @@ static void run_call(struct operation *op, size_t i, void *ctx) {
   op->arena = outer;
 }
 
-static bool call(struct foreign_read *f, const bson_t *body, struct error *err) {
+[[nodiscard]] static bool call(struct foreign_read *f, const bson_t *body, struct error *err) {
   struct operation *op = *f->all->o.op;
   struct call c = {.read = f, .body = body, .errors = op->arena};
   if (f->all->o.waits) f->all->o.waits(f->all->o.ctx);
@@ -128,8 +128,8 @@ bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, 
   return *out != NULL;
 }
 
-static bool open_read(void *ctx, const char *collection, const bson_t *stages, const bson_t *let,
-                      struct foreign_read **out, struct error *err) {
+[[nodiscard]] static bool open_read(void *ctx, const char *collection, const bson_t *stages, const bson_t *let,
+                                    struct foreign_read **out, struct error *err) {
   struct foreign_reads *all = ctx;
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   bson_t *body = arena_bson(a), nothing = BSON_INITIALIZER;
@@ -149,7 +149,7 @@ static void append_session(bson_t *to, const bson_t *envelope) {
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) doc_append_field(to, NULL, envelope, fields[i]);
 }
 
-static bool next_read(struct foreign_read *f, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_read(struct foreign_read *f, const bson_t **doc, struct error *err) {
   *doc = NULL;
   while (!bson_iter_next(&f->at)) {
     if (!f->id) return true;

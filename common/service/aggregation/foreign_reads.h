@@ -30,8 +30,8 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
 void foreign_reads_set_snapshot(struct arena *a, const struct pipeline_host *host, uint64_t ts);
 
 // Runs the aggregate command `body` unchanged. Read its results with the host's next(), and release them with end().
-bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
-                          struct error *err);
+[[nodiscard]] bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
+                                        struct error *err);
 
 // Notes that the request has read a view. If the view's `stages` are not repeatable, neither is any foreign read that has
 // led to this request. Does not yield.

@@ -18,7 +18,7 @@ struct job {
 
 // --- reading the command ---
 
-static bool read_function(struct job *j, const char *name, const char **out, struct error *err) {
+[[nodiscard]] static bool read_function(struct job *j, const char *name, const char **out, struct error *err) {
   bson_value_t v;
   struct script s;
   if (!doc_value(j->command, name, &v) || value_is_nullish(&v))
@@ -29,7 +29,7 @@ static bool read_function(struct job *j, const char *name, const char **out, str
   return true;
 }
 
-static bool read_out_field(struct job *j, const char *name, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool read_out_field(struct job *j, const char *name, const bson_value_t *v, struct error *err) {
   bool action = !j->action && string_in_list(name, (const char *[]){"replace", "merge", "reduce", NULL});
   // These obsolete options are accepted only with the value true.
   if (string_in_list(name, (const char *[]){"sharded", "nonAtomic", NULL}))
@@ -42,7 +42,7 @@ static bool read_out_field(struct job *j, const char *name, const bson_value_t *
   return true;
 }
 
-static bool read_out(struct job *j, struct error *err) {
+[[nodiscard]] static bool read_out(struct job *j, struct error *err) {
   bson_t out;
   j->collection = doc_str(j->command, "out", NULL);
   if (j->collection) {
@@ -63,7 +63,7 @@ static bool read_out(struct job *j, struct error *err) {
   return j->action || error_set(err, ERR_BadValue, "'out' needs 'inline', 'replace', 'merge' or 'reduce'");
 }
 
-static bool read_job(struct job *j, const char *db, struct error *err) {
+[[nodiscard]] static bool read_job(struct job *j, const char *db, struct error *err) {
   bson_value_t scope;
   if (!script_enabled())
     return error_set(err, ERR_BadValue, "JavaScript is switched off on this server (--noscripting)");
@@ -167,7 +167,8 @@ static void append_result(const struct job *j, const bson_t *answer, bson_t *rep
 
 // The stored functions travel in the scope, so that every daemon that takes part has them. As in MongoDB, they replace
 // variables of the same name.
-static bool add_stored_functions(struct job *j, struct dispatcher *d, struct request *r, struct error *err) {
+[[nodiscard]] static bool add_stored_functions(struct job *j, struct dispatcher *d, struct request *r,
+                                               struct error *err) {
   bson_t *scope = doc_clone(j->arena, j->scope);
   j->scope = scope;
   return stored_functions_read(d, r->op, r->db, scope, err);

@@ -5,8 +5,8 @@
 #include "common/service/requests/command.h"
 
 // Rewrites an explain of a mapReduce into an explain of that aggregate. Leaves other requests unchanged.
-bool map_reduce_explained(struct dispatcher *d, struct request *r, struct error *err);
+[[nodiscard]] bool map_reduce_explained(struct dispatcher *d, struct request *r, struct error *err);
 
-bool map_reduce_run(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool map_reduce_run(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -51,12 +51,12 @@ static bool has_unique_index(const struct merge *m, const struct target_state *t
   return false;
 }
 
-static bool not_unique(const struct merge *m, struct error *err) {
+[[nodiscard]] static bool not_unique(const struct merge *m, struct error *err) {
   return error_set(err, m->o->by->not_unique, "Cannot find index to verify that join fields will be unique");
 }
 
 // Sets the pipeline's collation, which is the request's or else the default of the source.
-static bool use_pipeline_collation(struct merge *m, bool *requested, struct error *err) {
+[[nodiscard]] static bool use_pipeline_collation(struct merge *m, bool *requested, struct error *err) {
   struct request *r = m->o->r;
   struct target_state source = {.options = r->body};
   bson_t spec;
@@ -65,7 +65,7 @@ static bool use_pipeline_collation(struct merge *m, bool *requested, struct erro
   return collation_of(r->op->arena, source.options, &m->collation, err);
 }
 
-static bool choose_index(struct merge *m, struct error *err) {
+[[nodiscard]] static bool choose_index(struct merge *m, struct error *err) {
   bool requested, only_id = m->n_on == 1 && m->by_id;
   if (!use_pipeline_collation(m, &requested, err)) return false;
   m->needs_index = !only_id;
@@ -74,7 +74,7 @@ static bool choose_index(struct merge *m, struct error *err) {
 }
 
 // Chooses the fields that identify a document. If the stage has no `on`, they are _id and the target's shard key.
-static bool find_fields(struct merge *m, struct error *err) {
+[[nodiscard]] static bool find_fields(struct merge *m, struct error *err) {
   struct pipeline_output *o = m->o;
   const bson_t *key = m->original.shard_key;
   if (o->w->n_on > 0) {
@@ -92,13 +92,13 @@ static bool find_fields(struct merge *m, struct error *err) {
   return true;
 }
 
-static bool target_is_gone(const struct merge *m, struct error *err) {
+[[nodiscard]] static bool target_is_gone(const struct merge *m, struct error *err) {
   return error_set(err, ERR_QueryPlanKilled, "the target %s was dropped, renamed or replaced during $merge", m->o->ns);
 }
 
 // Fails if the target has changed in a way that makes further writes, or a report of success, wrong. The error is not
 // one that a router retries, because the writes that were made must not be repeated.
-static bool check_target(struct merge *m, struct error *err) {
+[[nodiscard]] static bool check_target(struct merge *m, struct error *err) {
   struct target_state now;
   const bson_t *key = m->original.shard_key;
   if (!target_read(m->o, &now, err) || !collection_kind_allows(now.kind, FEATURE_MERGE_TARGET, m->o->ns, err))
@@ -113,14 +113,14 @@ static bool check_target(struct merge *m, struct error *err) {
 }
 
 // The first write must not create the target implicitly, because each write names the target by its UUID.
-static bool create_target(struct merge *m, struct error *err) {
+[[nodiscard]] static bool create_target(struct merge *m, struct error *err) {
   const bson_t *reply;
   bson_t *body = doc_of_str(m->o->r->op->arena, "create", m->o->collection);
   if (!output_define(m->o, body, &reply, err) && err->code != ERR_NamespaceExists) return false;
   return check_target(m, err) && (m->original.exists || target_is_gone(m, err));
 }
 
-static bool query_for(const struct merge *m, const bson_t *doc, const bson_t **out, struct error *err) {
+[[nodiscard]] static bool query_for(const struct merge *m, const bson_t *doc, const bson_t **out, struct error *err) {
   bson_t *q = arena_bson(m->o->r->op->arena);
   for (size_t i = 0; i < m->n_on; i++) {
     bson_value_t v;
@@ -140,14 +140,15 @@ static bool query_for(const struct merge *m, const bson_t *doc, const bson_t **o
 
 // --- writing ---
 
-static bool no_match(struct error *err) {
+[[nodiscard]] static bool no_match(struct error *err) {
   return error_set(
       err, 13113,
       "$merge could not find a matching document in the target collection for at least one document in the "
       "source collection");
 }
 
-static bool add_statement(const struct merge *m, struct bson_array *list, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool add_statement(const struct merge *m, struct bson_array *list, const bson_t *doc,
+                                        struct error *err) {
   static const char *const operators[] = {[MATCHED_MERGE] = "$set", [MATCHED_KEEP] = "$setOnInsert"};
   const struct writing_stage *w = m->o->w;
   struct arena *a = m->o->r->op->arena;
@@ -172,7 +173,8 @@ static bool add_statement(const struct merge *m, struct bson_array *list, const 
 }
 
 // Sends one command. Adds the number of documents that were matched or inserted to *written.
-static bool send_updates(const struct merge *m, const bson_t *statements, int64_t *written, struct error *err) {
+[[nodiscard]] static bool send_updates(const struct merge *m, const bson_t *statements, int64_t *written,
+                                       struct error *err) {
   bson_t *body = arena_bson(m->o->r->op->arena), let;
   const bson_t *reply;
   BSON_APPEND_UTF8(body, "update", m->o->collection);
@@ -185,7 +187,7 @@ static bool send_updates(const struct merge *m, const bson_t *statements, int64_
   return true;
 }
 
-static bool update_all(const struct merge *m, const bson_t *const *docs, size_t n, struct error *err) {
+[[nodiscard]] static bool update_all(const struct merge *m, const bson_t *const *docs, size_t n, struct error *err) {
   enum { COMMAND_BYTES = 8 * 1024 * 1024 }; // each statement repeats the pipeline and its variables
   int64_t written = 0;
   for (size_t i = 0; i < n;) {
@@ -197,14 +199,14 @@ static bool update_all(const struct merge *m, const bson_t *const *docs, size_t 
   return m->o->w->missing != MISSING_FAIL || written == (int64_t)n || no_match(err);
 }
 
-static bool insert_all(const struct merge *m, const bson_t *const *docs, size_t n, struct error *err) {
+[[nodiscard]] static bool insert_all(const struct merge *m, const bson_t *const *docs, size_t n, struct error *err) {
   if (output_insert(m->o, m->o->collection, m->original.uuid, docs, n, err)) return true;
   return err->code == ERR_DuplicateKey &&
          error_prefix(err, "$merge with whenMatched: fail found an existing document with the same values for the "
                            "'on' fields");
 }
 
-static bool merge_some(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool merge_some(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct merge *m = ctx;
   const bson_t **docs;
   size_t n;

@@ -31,7 +31,7 @@ struct replacement {
 // --- the temporary collection ---
 
 // Creates the temporary collection with the target's options.
-static bool create(struct replacement *x, struct error *err) {
+[[nodiscard]] static bool create(struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
   const bson_t *reply;
   struct target_state made;
@@ -45,14 +45,14 @@ static bool create(struct replacement *x, struct error *err) {
 }
 
 // The target may have lost the index that a new time series collection has, or may have it under another name.
-static bool drop_automatic_index(const struct replacement *x, struct error *err) {
+[[nodiscard]] static bool drop_automatic_index(const struct replacement *x, struct error *err) {
   const bson_t *reply;
   bson_t *body = ARENA_BCON(x->o->r->op->arena, "dropIndexes", BCON_UTF8(x->name), "index", "*");
   doc_append_uuid(body, COLLECTION_UUID, x->uuid);
   return output_define(x->o, body, &reply, err);
 }
 
-static bool copy_indexes(const struct replacement *x, struct error *err) {
+[[nodiscard]] static bool copy_indexes(const struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
   struct bson_array indexes = {.bson = arena_bson(o->r->op->arena)};
   bson_t *body = arena_bson(o->r->op->arena), index;
@@ -73,13 +73,13 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
 }
 
 // The target must keep its contents if the new documents have not been replicated as the client asked.
-static bool check_concern(const struct pipeline_output *o, struct error *err) {
+[[nodiscard]] static bool check_concern(const struct pipeline_output *o, struct error *err) {
   if (!o->by->out_needs_concern || bson_empty(o->concern_error)) return true;
   return error_set(err, (int32_t)doc_i64(o->concern_error, "code", ERR_WriteConcernFailed), "%s",
                    doc_str(o->concern_error, "errmsg", ""));
 }
 
-static bool fill_some(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool fill_some(struct operation *op, void *ctx, bool *more, struct error *err) {
   const struct replacement *x = ctx;
   const bson_t **docs;
   size_t n;
@@ -90,7 +90,7 @@ static bool fill_some(struct operation *op, void *ctx, bool *more, struct error 
 }
 
 // The rename checks, under its locks, that both collections are still as expected (node/catalog/rename_condition.h).
-static bool take_place(const struct replacement *x, struct error *err) {
+[[nodiscard]] static bool take_place(const struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
   struct arena *a = o->r->op->arena;
   const bson_t *reply;
@@ -142,7 +142,7 @@ static void drop_later(const struct replacement *x) {
   d->by->background(d->daemon, "drop what $out left", drop_run, d);
 }
 
-static bool check_time_series(const struct replacement *x, struct error *err) {
+[[nodiscard]] static bool check_time_series(const struct replacement *x, struct error *err) {
   const bson_t *wanted = x->o->w->time_series;
   if (!wanted || !x->original.exists || time_series_matches(x->original.options, wanted)) return true;
   if (x->original.kind != COLLECTION_TIME_SERIES)

@@ -27,8 +27,8 @@ bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n
 }
 
 // Runs a command in the request's session. *reply is allocated from op->arena.
-static bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply,
-                           struct error *err) {
+[[nodiscard]] static bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply,
+                                         struct error *err) {
   doc_append_field(body, NULL, o->r->body, "lsid");
   return o->by->command(o->r->op, o->r->daemon, db, body, reply, err);
 }

@@ -79,7 +79,8 @@ static void run_job(void *arg) {
 
 // --- the disk ---
 
-static bool transfer(const struct spill_disk *d, struct budget *b, const struct spill_transfer *t, struct error *err) {
+[[nodiscard]] static bool transfer(const struct spill_disk *d, struct budget *b, const struct spill_transfer *t,
+                                   struct error *err) {
   const struct spill_files *f = (const struct spill_files *)d;
   struct job j = {t, f->directory, f->reserve, 0};
   if (!work_in_pool(b, run_job, &j, err)) return false;

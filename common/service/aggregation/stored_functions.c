@@ -24,7 +24,7 @@ static void read_all(struct operation *op, size_t i, void *ctx) {
   if (!r->ok) error_copy(&r->err, &err, r->arena);
 }
 
-static bool append_stored(const bson_t *doc, bson_t *out, struct error *err) {
+[[nodiscard]] static bool append_stored(const bson_t *doc, bson_t *out, struct error *err) {
   const char *name = doc_str(doc, "_id", NULL);
   bson_value_t value;
   if (!name) return error_set(err, 10209, "The _id of a document in system.js must be a string");

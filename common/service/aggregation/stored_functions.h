@@ -6,6 +6,7 @@
 #include "common/service/requests/command.h"
 
 // Appends each name with its value to *out. Fails if a document is malformed or if all of them exceed 16 MB. May yield.
-bool stored_functions_read(struct dispatcher *d, struct operation *op, const char *db, bson_t *out, struct error *err);
+[[nodiscard]] bool stored_functions_read(struct dispatcher *d, struct operation *op, const char *db, bson_t *out,
+                                         struct error *err);
 
 #endif

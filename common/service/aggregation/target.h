@@ -15,9 +15,9 @@ struct target_state {
 };
 
 // Reads the kind, UUID and options of any collection into op->arena. May yield.
-bool target_read_options(struct pipeline_output *o, const char *db, const char *collection, struct target_state *out,
-                         struct error *err);
+[[nodiscard]] bool target_read_options(struct pipeline_output *o, const char *db, const char *collection,
+                                       struct target_state *out, struct error *err);
 // Reads the whole state of the stage's target into op->arena. May yield.
-bool target_read(struct pipeline_output *o, struct target_state *out, struct error *err);
+[[nodiscard]] bool target_read(struct pipeline_output *o, struct target_state *out, struct error *err);
 
 #endif

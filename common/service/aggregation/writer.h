@@ -22,7 +22,7 @@ struct pipeline_writer {
 
 // Runs the request's pipeline, whose last stage is `w`, and appends an empty cursor to the reply. `by` must never be
 // freed, and `reads` comes from foreign_reads_new().
-bool pipeline_write(struct request *r, const struct writing_stage *w, const struct pipeline_writer *by,
-                    const struct pipeline_host *reads, bson_t *reply, struct error *err);
+[[nodiscard]] bool pipeline_write(struct request *r, const struct writing_stage *w, const struct pipeline_writer *by,
+                                  const struct pipeline_host *reads, bson_t *reply, struct error *err);
 
 #endif

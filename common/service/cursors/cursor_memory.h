@@ -17,7 +17,7 @@ struct cursor_memory {
 void cursor_memory_init(struct cursor_memory *m, struct parameters *p);
 // Records that a cursor becomes idle and holds `bytes`. *booked is the amount already recorded for this cursor, which
 // is 0 at first. Fails with ExceededMemoryLimit, and the caller must then close the cursor.
-bool cursor_memory_book(struct cursor_memory *m, size_t *booked, size_t bytes, struct error *err);
+[[nodiscard]] bool cursor_memory_book(struct cursor_memory *m, size_t *booked, size_t bytes, struct error *err);
 void cursor_memory_release(struct cursor_memory *m, size_t booked);
 
 #endif

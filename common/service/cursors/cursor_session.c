@@ -11,7 +11,8 @@
 enum mismatch { CURSOR_HAS_NONE, REQUEST_HAS_NONE, OTHER, MISMATCHES };
 
 // `own` and `given` name the cursor's and the request's session or transaction, and one of them may be NULL.
-static bool reject(int64_t id, const char *noun, const char *own, const char *given, int first, struct error *err) {
+[[nodiscard]] static bool reject(int64_t id, const char *noun, const char *own, const char *given, int first,
+                                 struct error *err) {
   int code = first + (!own ? CURSOR_HAS_NONE : !given ? REQUEST_HAS_NONE : OTHER);
   if (!own)
     return error_set(err, code, "Cannot run getMore on cursor %" PRId64 ", which was not created in a %s, in %s %s", id,

@@ -15,7 +15,7 @@ struct cursor_session {
 
 // Checks that the getMore `r` may read the cursor. `txn_number` is that of the getMore's transaction, or -1.
 // Does not yield.
-bool cursor_session_check(const struct cursor_session *c, const struct request *r, int64_t txn_number,
-                          enum session_errors first, struct error *err);
+[[nodiscard]] bool cursor_session_check(const struct cursor_session *c, const struct request *r, int64_t txn_number,
+                                        enum session_errors first, struct error *err);
 
 #endif

@@ -14,7 +14,7 @@ struct cursor_time {
 // Starts the clock. Call it in the command that opens the cursor.
 void cursor_time_begin(struct cursor_time *t, const struct request *r);
 // Sets the error for maxTimeMS in a getMore of a cursor without awaitData, and returns false.
-bool cursor_refuse_time(struct error *err);
+[[nodiscard]] bool cursor_refuse_time(struct error *err);
 // Returns the loop time until which a getMore of an awaitData cursor waits for data. The wait lasts for the request's
 // maxTimeMS, or else for one second.
 int64_t cursor_awaits_until(const struct request *r);

@@ -9,10 +9,10 @@
 // Returns "" for "clients", and NAME for "app:NAME". Returns NULL if `from` is NULL or names daemons.
 const char *client_cut_application(const char *from);
 // Fails with BadValue unless `from` is "clients", or "app:NAME" with a legal name.
-bool client_cut_check(const char *from, struct error *err);
+[[nodiscard]] bool client_cut_check(const char *from, struct error *err);
 // Runs {_shardletCutClients: FROM, cut, close}. The repair of "clients" includes the cuts of single applications. The
 // reply has `changed`. If `for_ms` is not 0, the cut ends after that time.
-bool client_cut_run(struct request *r, int64_t for_ms, bson_t *reply, struct error *err);
+[[nodiscard]] bool client_cut_run(struct request *r, int64_t for_ms, bson_t *reply, struct error *err);
 // Appends `clientCuts` unless there are none.
 void client_cut_append_state(bson_t *reply);
 

@@ -22,10 +22,10 @@ struct link_state {
 // Returns the command _shardletLink, which sets the state of a link on its end `to`.
 const bson_t *cut_link_command(struct arena *a, struct link_end to, struct link_end peer, struct link_state state);
 // Runs that command. The reply has the link's resulting `cut`, `version` and `forMs`. Does not yield.
-bool cut_run_link(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool cut_run_link(struct request *r, bson_t *reply, struct error *err);
 // Takes the process off the network or puts it back, and waits until that has taken effect. If `for_ms` is not 0,
 // the cut ends after that time.
-bool cut_isolate(struct operation *op, bool isolated, int64_t for_ms, struct error *err);
+[[nodiscard]] bool cut_isolate(struct operation *op, bool isolated, int64_t for_ms, struct error *err);
 // Appends `isolated`, `cutFrom` and `linkVersion`, as faults.h describes them. Does not yield.
 void cut_append_state(struct operation *op, bson_t *reply);
 

@@ -25,7 +25,7 @@ const char *member_name(struct arena *a, const char *replica_set, const char *id
 const char *router_address(struct arena *a, const char *id);
 
 // Runs a command on a daemon through a control connection, as remote_call() does. May yield.
-bool control_call(struct operation *op, const char *id, bool is_router, const struct remote_command *command,
-                  const bson_t **reply, struct error *err);
+[[nodiscard]] bool control_call(struct operation *op, const char *id, bool is_router,
+                                const struct remote_command *command, const bson_t **reply, struct error *err);
 
 #endif

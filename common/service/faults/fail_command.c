@@ -88,7 +88,8 @@ static bool undoes_commit(const struct request *r, int32_t code) {
          transaction_error_label(&statement, code) != NULL;
 }
 
-static bool fail(const struct request *r, enum fail_point point, const bson_t *data, int32_t code, struct error *err) {
+[[nodiscard]] static bool fail(const struct request *r, enum fail_point point, const bson_t *data, int32_t code,
+                               struct error *err) {
   bson_iter_t labels;
   error_set(err, code, "Failing command via 'failCommand' failpoint");
   if (point == FAIL_failGetMoreAfterCursorCheckout) return stream_label_error(err, r->op->arena);
@@ -109,7 +110,7 @@ static bool comes_after(enum fail_point point, const bson_t *data) {
   return point == FAIL_onPrimaryTransactionalWrite ? !doc_has(data, BEFORE_COMMIT) : doc_has(data, "writeConcernError");
 }
 
-static bool apply_before(enum fail_point point, struct request *r, struct error *err) {
+[[nodiscard]] static bool apply_before(enum fail_point point, struct request *r, struct error *err) {
   const bson_t *data = fail_point_data(point);
   if (data == NULL || comes_after(point, data) || !strikes(point, data, r)) return true;
   bool write = point == FAIL_onPrimaryTransactionalWrite;

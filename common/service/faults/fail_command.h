@@ -8,7 +8,7 @@
 
 // Applies the fail points before a command runs, and may yield. Returns false if the command must not run. The error
 // is ClientDisconnect if the connection was closed.
-bool fail_command_before(struct request *r, struct error *err);
+[[nodiscard]] bool fail_command_before(struct request *r, struct error *err);
 // Applies the fail points after a command has succeeded, and may add a writeConcernError to the reply. Returns false if
 // the connection was closed, in which case no reply must be sent.
 [[nodiscard]] bool fail_command_after(struct request *r, bson_t *reply);

@@ -89,12 +89,12 @@ bool fail_point_pause(struct operation *op, enum fail_point point, struct error 
 
 // --- the commands ---
 
-static bool check_enabled(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_enabled(const struct request *r, struct error *err) {
   return enabled || error_set(err, ERR_CommandNotFound,
                               "no such command: '%s'. It requires --setParameter enableTestCommands=1", r->name);
 }
 
-static bool find_point(const struct request *r, enum fail_point *point, struct error *err) {
+[[nodiscard]] static bool find_point(const struct request *r, enum fail_point *point, struct error *err) {
   if (!check_enabled(r, err)) return false;
   if (!r->coll) return error_set(err, ERR_TypeMismatch, "%s takes the name of a fail point", r->name);
   for (*point = 0; *point < FAIL_POINTS; ++*point) {
@@ -108,7 +108,7 @@ static bool find_point(const struct request *r, enum fail_point *point, struct e
   return error_set(err, ERR_FailPointSetFailed, "%s not found", r->coll);
 }
 
-static bool read_probability(bson_iter_t *it, struct mode *m, struct error *err) {
+[[nodiscard]] static bool read_probability(bson_iter_t *it, struct mode *m, struct error *err) {
   if (!iter_is_number(it)) return error_set(err, ERR_TypeMismatch, "activationProbability must be a number");
   m->probability = value_double(bson_iter_value(it));
   m->times = m->probability > 0 ? INT64_MAX : 0;
@@ -116,7 +116,7 @@ static bool read_probability(bson_iter_t *it, struct mode *m, struct error *err)
          error_set(err, ERR_BadValue, "activationProbability must be between 0.0 and 1.0; found %g", m->probability);
 }
 
-static bool read_mode(const struct request *r, struct mode *m, struct error *err) {
+[[nodiscard]] static bool read_mode(const struct request *r, struct mode *m, struct error *err) {
   bson_t mode;
   const char *text = doc_str(r->body, "mode", "");
   *m = (struct mode){.times = !strcmp(text, "alwaysOn") ? INT64_MAX : 0, .probability = 1};
@@ -134,7 +134,7 @@ static bool read_mode(const struct request *r, struct mode *m, struct error *err
 }
 
 // Rejects the fields that fail_command.c does not implement. The other fail points ignore their data.
-static bool check_data(enum fail_point point, const bson_t *data, struct error *err) {
+[[nodiscard]] static bool check_data(enum fail_point point, const bson_t *data, struct error *err) {
   static const char *const known[] = {"failCommands",
                                       "failAllCommands",
                                       "appName",
@@ -159,7 +159,7 @@ static bool check_data(enum fail_point point, const bson_t *data, struct error *
   return true;
 }
 
-static bool configure(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool configure(struct request *r, bson_t *reply, struct error *err) {
   enum fail_point point = 0;
   struct mode mode;
   bson_t data = BSON_INITIALIZER;
@@ -174,14 +174,14 @@ static bool configure(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool check_number(const struct request *r, const char *field, struct error *err) {
+[[nodiscard]] static bool check_number(const struct request *r, const char *field, struct error *err) {
   bson_iter_t it;
   if (!doc_get(r->body, field, &it))
     return error_set(err, ERR_IDLFailedToParse, "BSON field '%s.%s' is missing but a required field", r->name, field);
   return iter_is_number(&it) || error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' must be a number", r->name, field);
 }
 
-static bool wait_until_entered(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool wait_until_entered(struct request *r, bson_t *reply, struct error *err) {
   enum fail_point point = 0;
   if (!find_point(r, &point, err) || !check_number(r, "timesEntered", err) || !check_number(r, "maxTimeMS", err))
     return false;
@@ -203,7 +203,7 @@ static void describe(const struct definition *d, const struct state *s, bson_t *
   doc_append_num(out, "count", s->entered);
 }
 
-static bool list(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool list(struct request *r, bson_t *reply, struct error *err) {
   if (!check_enabled(r, err)) return false;
   struct bson_array all = BSON_ARRAY_BEGIN(reply, "failPoints");
   for (size_t i = 0; i < FAIL_POINTS; i++) {

@@ -31,6 +31,6 @@ bool fail_point_fires(enum fail_point point);
 const char *fail_point_name(enum fail_point point);
 // Waits while the fail point is on, or while a hold (holds.h) stops the operation here. Does not yield otherwise.
 // Returns false if the operation is killed or reaches its deadline while it waits.
-bool fail_point_pause(struct operation *op, enum fail_point point, struct error *err);
+[[nodiscard]] bool fail_point_pause(struct operation *op, enum fail_point point, struct error *err);
 
 #endif

@@ -67,13 +67,14 @@ bool faults_read_millis(const struct request *r, const char *field, int64_t *ms,
   return true;
 }
 
-static bool read_optional_millis(const struct request *r, const char *field, int64_t *ms, struct error *err) {
+[[nodiscard]] static bool read_optional_millis(const struct request *r, const char *field, int64_t *ms,
+                                               struct error *err) {
   *ms = 0;
   return !doc_has(r->body, field) || faults_read_millis(r, field, ms, err);
 }
 
 // Checks that faults are allowed, and reads the time after which the fault ends.
-static bool begin_fault(const struct request *r, int64_t *for_ms, struct error *err) {
+[[nodiscard]] static bool begin_fault(const struct request *r, int64_t *for_ms, struct error *err) {
   return faults_check_allowed(r, err) && read_optional_millis(r, "forMs", for_ms, err);
 }
 
@@ -119,7 +120,7 @@ static void end_delay(struct operation *op, struct fault_key key) {
   faults_set_delay(0);
 }
 
-static bool delay_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool delay_command(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0, jitter, for_ms;
   if (!begin_fault(r, &for_ms, err) || !faults_read_millis(r, r->name, &ms, err) ||
       !read_optional_millis(r, "jitterMs", &jitter, err))
@@ -140,7 +141,7 @@ static void end_lag(struct operation *op, struct fault_key key) {
   lag_ms = 0;
 }
 
-static bool lag_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool lag_command(struct request *r, bson_t *reply, struct error *err) {
   int64_t for_ms;
   if (!begin_fault(r, &for_ms, err) || !faults_read_millis(r, r->name, &lag_ms, err)) return false;
   fault_record(BCON_NEW("lagMs", BCON_INT64(lag_ms)));
@@ -154,7 +155,7 @@ static void end_write_stall(struct operation *op, struct fault_key key) {
   write_stall_set(false);
 }
 
-static bool stall_writes_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool stall_writes_command(struct request *r, bson_t *reply, struct error *err) {
   bool stalls = bson_iter_as_bool(&r->first);
   int64_t for_ms;
   if (!begin_fault(r, &for_ms, err)) return false;
@@ -165,7 +166,7 @@ static bool stall_writes_command(struct request *r, bson_t *reply, struct error 
 }
 
 // Blocks the event loop, as SIGSTOP or a long pause of the machine does. The process always resumes by itself.
-static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0;
   if (!faults_check_allowed(r, err) || !faults_read_millis(r, r->name, &ms, err)) return false;
   uv_sleep((unsigned)BSON_MIN(ms, STALL_MAX_MS));
@@ -173,7 +174,7 @@ static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool crash_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool crash_command(struct request *r, bson_t *reply, struct error *err) {
   if (!faults_check_allowed(r, err)) return false;
   if (!r->coll || strcmp(r->coll, "now") != 0)
     return error_set(err, ERR_BadValue, "%s takes the string 'now'", r->name);
@@ -181,7 +182,7 @@ static bool crash_command(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // A halted daemon cannot report its timer, so another one, which gets the field `of`, keeps a copy for the observers.
-static bool halt_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool halt_command(struct request *r, bson_t *reply, struct error *err) {
   const char *fault = r->coll ? r->coll : "", *other = doc_str(r->body, "of", NULL);
   int64_t for_ms;
   if (!begin_fault(r, &for_ms, err)) return false;
@@ -190,20 +191,20 @@ static bool halt_command(struct request *r, bson_t *reply, struct error *err) {
   return other || self_halt_after_reply(r, fault, for_ms, err);
 }
 
-static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
   return faults_check_allowed(r, err) && hold_run(r, reply, err);
 }
 
 // --- cuts ---
 
-static bool begin_own_cut(const struct request *r, int64_t *for_ms, struct error *err) {
+[[nodiscard]] static bool begin_own_cut(const struct request *r, int64_t *for_ms, struct error *err) {
   if (!begin_fault(r, for_ms, err)) return false;
   if (!getenv("SHARDLET_CONTROL")) return true;
   return error_set(err, ERR_IllegalOperation,
                    "A launcher keeps the cuts of this daemon. Use one of its routers, or omit --uri.");
 }
 
-static bool network_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool network_command(struct request *r, bson_t *reply, struct error *err) {
   int64_t for_ms;
   if (!begin_own_cut(r, &for_ms, err)) return false;
   if (!r->coll || (strcmp(r->coll, "cut") != 0 && strcmp(r->coll, "join") != 0))
@@ -211,12 +212,12 @@ static bool network_command(struct request *r, bson_t *reply, struct error *err)
   return cut_isolate(r->op, !strcmp(r->coll, "cut"), for_ms, err);
 }
 
-static bool link_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool link_command(struct request *r, bson_t *reply, struct error *err) {
   int64_t for_ms;
   return begin_own_cut(r, &for_ms, err) && cut_run_link(r, reply, err);
 }
 
-static bool cut_clients_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool cut_clients_command(struct request *r, bson_t *reply, struct error *err) {
   int64_t for_ms;
   return begin_fault(r, &for_ms, err) && client_cut_run(r, for_ms, reply, err);
 }
@@ -233,7 +234,7 @@ void faults_extend_state(void (*append)(void *ctx, bson_t *reply), void *ctx) {
   extension.ctx = ctx;
 }
 
-static bool state_command(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   bson_t *hold = arena_bson(r->op->arena);
   hold_append_state(r->op->loop, hold);
   BCON_APPEND(reply, "delayMs", BCON_INT64(delay_ms), "lagMs", BCON_INT64(lag_ms), "hold", BCON_DOCUMENT(hold));

@@ -39,9 +39,9 @@ void faults_read_options(const struct options *o);
 // Returns true if clients may inject faults. If enableTestCommands has no explicit value, they may under a launcher.
 bool faults_are_allowed(void);
 // Fails with CommandNotFound unless faults are allowed. Under a launcher, the cluster's own requests always pass.
-bool faults_check_allowed(const struct request *r, struct error *err);
+[[nodiscard]] bool faults_check_allowed(const struct request *r, struct error *err);
 // Reads a whole number of milliseconds from 0 to FAULT_MAX_MS. Fails with BadValue.
-bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err);
+[[nodiscard]] bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err);
 
 // Registers a function that appends the daemon's own fields to the reply of _shardletFaults. It must not yield. NULL
 // removes it.

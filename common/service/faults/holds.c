@@ -97,7 +97,7 @@ static void move_to(const struct hold_step *step, uint64_t operation) {
   event_signal(&hold.changed);
 }
 
-static bool advance(struct error *err) {
+[[nodiscard]] static bool advance(struct error *err) {
   if (!hold.stopped) return error_set(err, ERR_IllegalOperation, "No operation is held.");
   const struct hold_step *next = hold.step + 1;
   bool last = !next->name || strcmp(next->operation, hold.step->operation) != 0;

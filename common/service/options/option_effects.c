@@ -22,7 +22,7 @@ bool options_select_role(const struct options *o, const char *role) {
   return options_has(o, role) || !strcmp(options_string(o, "sharding.clusterRole", ""), role);
 }
 
-static bool check_role(const struct options *o, struct error *err) {
+[[nodiscard]] static bool check_role(const struct options *o, struct error *err) {
   const char *role = options_string(o, "sharding.clusterRole", "shardsvr");
   return !strcmp(role, "shardsvr") || !strcmp(role, "configsvr") ||
          error_set(err, ERR_BadValue, "sharding.clusterRole must be shardsvr or configsvr, not '%s'", role);
@@ -55,8 +55,8 @@ static void normalize_tls_mode(struct arena *a, struct options *o) {
 }
 
 // Leaves *value unchanged if the option is absent.
-static bool read_number(const struct options *o, const char *name, double min, double max, double *value,
-                        struct error *err) {
+[[nodiscard]] static bool read_number(const struct options *o, const char *name, double min, double max, double *value,
+                                      struct error *err) {
   const char *text = options_string(o, name, NULL);
   char *end;
   if (!text) return true;
@@ -65,7 +65,7 @@ static bool read_number(const struct options *o, const char *name, double min, d
          error_set(err, ERR_BadValue, "--%s must be a number from %g to %g, not '%s'", name, min, max, text);
 }
 
-static bool add_parameters(struct arena *a, struct options *o, struct error *err) {
+[[nodiscard]] static bool add_parameters(struct arena *a, struct options *o, struct error *err) {
   double gigabytes = 0, fraction = 0;
   if (!read_number(o, "wiredTigerCacheSizeGB", 0.001, 10000, &gigabytes, err) ||
       !read_number(o, "wiredTigerCacheSizePct", 0.001, 0.8, &fraction, err))
@@ -80,7 +80,7 @@ static bool add_parameters(struct arena *a, struct options *o, struct error *err
   return true;
 }
 
-static bool normalize_profiling(struct options *o, struct error *err) {
+[[nodiscard]] static bool normalize_profiling(struct options *o, struct error *err) {
   static const char *const modes[][2] = {{"off", "0"}, {"slowOp", "1"}, {"all", "2"}};
   const char *mode = options_string(o, "operationProfiling.mode", NULL);
   double rate;
@@ -94,7 +94,7 @@ static bool normalize_profiling(struct options *o, struct error *err) {
   return error_set(err, ERR_BadValue, "operationProfiling.mode must be off, slowOp or all, not '%s'", mode);
 }
 
-static bool select_compressors(struct arena *a, const struct options *o, struct error *err) {
+[[nodiscard]] static bool select_compressors(struct arena *a, const struct options *o, struct error *err) {
   if (!options_has(o, "networkMessageCompressors")) return true;
   unsigned offered = 0;
   char *rest = arena_strdup(a, options_string(o, "networkMessageCompressors", ""));
@@ -121,7 +121,7 @@ bool options_normalize(struct arena *a, struct options *o, struct error *err) {
 }
 
 // Takes a setting such as "replication.election.verbosity=2".
-static bool set_component_level(struct arena *a, const char *setting, struct error *err) {
+[[nodiscard]] static bool set_component_level(struct arena *a, const char *setting, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf document = {0};
   char *level = arena_strdup(a, setting), *path = strsep(&level, "=");
   size_t depth = 0;

@@ -12,14 +12,14 @@
 
 #define EXPIRED_BEFORE "expiredBefore"
 
-static bool unknown_field(const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool unknown_field(const bson_iter_t *it, struct error *err) {
   return error_set(err, ERR_IDLUnknownField, "BSON field 'ClusterServerParameter.%s' is an unknown field.",
                    bson_iter_key(it));
 }
 
 // Each take_ function validates a given value and appends it with all of its fields. An empty value yields the default.
 
-static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
+[[nodiscard]] static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
   for (bson_iter_t it = doc_iter(given); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "readOperations") != 0) return unknown_field(&it, err);
     if (!iter_is_number(&it)) return error_set(err, ERR_TypeMismatch, "'readOperations' must be a number");
@@ -29,7 +29,7 @@ static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
   return BSON_APPEND_INT64(out, "readOperations", default_max_time_of(given));
 }
 
-static bool take_change_streams(const bson_t *given, bson_t *out, struct error *err) {
+[[nodiscard]] static bool take_change_streams(const bson_t *given, bson_t *out, struct error *err) {
   bson_iter_t expiry;
   bson_t images;
   int64_t seconds = 0;
@@ -54,22 +54,22 @@ static const struct cluster_parameter {
   bool (*take)(const bson_t *given, bson_t *out, struct error *err);
 } parameters[] = {{CHANGE_STREAM_OPTIONS, take_change_streams}, {DEFAULT_MAX_TIME, take_max_time}, {0}};
 
-static const struct cluster_parameter *find(const char *name, struct error *err) {
+[[nodiscard]] static const struct cluster_parameter *find(const char *name, struct error *err) {
   for (const struct cluster_parameter *p = parameters; p->name; p++)
     if (!strcmp(name, p->name)) return p;
   return error_null(err, ERR_NoSuchKey, "Unknown server parameter: %s", name);
 }
 
-static const bson_t *document_of(struct arena *a, const struct cluster_parameter *p, uint64_t time, const bson_t *given,
-                                 struct error *err) {
+[[nodiscard]] static const bson_t *document_of(struct arena *a, const struct cluster_parameter *p, uint64_t time,
+                                               const bson_t *given, struct error *err) {
   bson_t *doc = ARENA_BCON(a, "_id", BCON_UTF8(p->name));
   doc_append_ts(doc, "clusterParameterTime", time);
   return p->take(given, doc, err) ? doc : NULL;
 }
 
 // Sets *stored to NULL if the parameter was never set.
-static bool read_stored(struct dispatcher *d, struct operation *op, const char *name, const bson_t **stored,
-                        struct error *err) {
+[[nodiscard]] static bool read_stored(struct dispatcher *d, struct operation *op, const char *name,
+                                      const bson_t **stored, struct error *err) {
   bson_t *body = arena_bson(op->arena), *reply = arena_bson(op->arena);
   bson_value_t found;
   BCON_APPEND(body, "find", CLUSTER_PARAMETERS, "filter", "{", "_id", BCON_UTF8(name), "}", "$readPreference", "{",
@@ -88,8 +88,8 @@ static bson_t *without_expired_before(struct arena *a, const bson_t *stored) {
 }
 
 // `name` is NULL if the client has passed a value that is not a string.
-static bool append_parameter(struct dispatcher *d, struct operation *op, const char *name, struct bson_array *list,
-                             struct error *err) {
+[[nodiscard]] static bool append_parameter(struct dispatcher *d, struct operation *op, const char *name,
+                                           struct bson_array *list, struct error *err) {
   if (!name) return error_set(err, ERR_TypeMismatch, "getClusterParameter takes a string or an array of them");
   const struct cluster_parameter *p = find(name, err);
   const bson_t *stored;
@@ -118,8 +118,8 @@ bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *rep
 }
 
 // Fails with DuplicateKey if another request has replaced the document since it was read.
-static bool replace_stored(struct dispatcher *d, struct operation *op, const char *name, const bson_t *doc,
-                           struct error *err) {
+[[nodiscard]] static bool replace_stored(struct dispatcher *d, struct operation *op, const char *name,
+                                         const bson_t *doc, struct error *err) {
   bson_t *query = doc_of_str(op->arena, "_id", name);
   if (!strcmp(name, CHANGE_STREAM_OPTIONS)) {
     const bson_t *stored;

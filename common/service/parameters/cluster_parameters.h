@@ -10,8 +10,8 @@
 #define DEFAULT_MAX_TIME "defaultMaxTimeMS"
 
 // These functions implement getClusterParameter and setClusterParameter. `time` is the current cluster time.
-bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
-bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t time, struct error *err);
+[[nodiscard]] bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t time, struct error *err);
 
 // Returns the milliseconds in the stored defaultMaxTimeMS, or 0 if there is no limit. `stored` is NULL if the parameter
 // was never set.

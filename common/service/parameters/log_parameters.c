@@ -36,7 +36,7 @@ static int find_component(int parent, const char *name) {
 
 // Parses a document such as {verbosity: 1, sharding: {migration: {verbosity: 2}}, command: 1}. Sets the entry in
 // `levels` of each component that it mentions.
-static bool read_levels(bson_iter_t *it, int component, int levels[LOG_COMPONENTS], struct error *err) {
+[[nodiscard]] static bool read_levels(bson_iter_t *it, int component, int levels[LOG_COMPONENTS], struct error *err) {
   while (bson_iter_next(it)) {
     const char *name = bson_iter_key(it);
     bool own = !strcmp(name, "verbosity");

@@ -10,9 +10,9 @@ bool log_parameter_is(const char *name);
 // Appends the value of the parameter `name` as `field`.
 void log_parameter_append(bson_t *to, const char *field, const char *name);
 // Sets the parameter. Fails with TypeMismatch or BadValue, for example if a component is unknown.
-bool log_parameter_set(const char *name, const bson_value_t *v, struct error *err);
+[[nodiscard]] bool log_parameter_set(const char *name, const bson_value_t *v, struct error *err);
 
 // Sets logComponentVerbosity from a document in JSON, whose field names need no quotes.
-bool log_components_set_text(const char *text, struct error *err);
+[[nodiscard]] bool log_components_set_text(const char *text, struct error *err);
 
 #endif

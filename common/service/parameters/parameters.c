@@ -104,14 +104,14 @@ static void append_value(bson_t *to, const char *field, const char *name, const 
   }
 }
 
-static bool set_fraction(const char *name, struct parameter *p, double value, struct error *err) {
+[[nodiscard]] static bool set_fraction(const char *name, struct parameter *p, double value, struct error *err) {
   if (!(value >= 0 && value <= 1))
     return error_set(err, ERR_BadValue, "Invalid value for parameter %s: it is a number from 0 to 1", name);
   *p->fraction = value;
   return true;
 }
 
-static bool set_value(const char *name, struct parameter *p, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool set_value(const char *name, struct parameter *p, const bson_value_t *v, struct error *err) {
   if (p->fraction) return set_fraction(name, p, value_is_number(v) ? value_double(v) : -1, err);
   if (p->flag) {
     if (v->value_type != BSON_TYPE_BOOL && !value_is_number(v)) {
@@ -132,8 +132,8 @@ static bool set_value(const char *name, struct parameter *p, const bson_value_t 
   return true;
 }
 
-static bool set_names(struct arena *a, const char *parameter, struct name_set *set, const char *text,
-                      struct error *err) {
+[[nodiscard]] static bool set_names(struct arena *a, const char *parameter, struct name_set *set, const char *text,
+                                    struct error *err) {
   char *rest = arena_strdup(a, text);
   set->selected = 0;
   for (const char *name; (name = strsep(&rest, ", "));) {
@@ -151,7 +151,7 @@ static void log_ignored(const char *name) {
   log_info("CONTROL", "Ignoring a parameter that has no effect in this daemon", "name:s", name);
 }
 
-static bool set_text(struct parameters *all, const char *assignment, struct error *err) {
+[[nodiscard]] static bool set_text(struct parameters *all, const char *assignment, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const char *equals = strchr(assignment, '=');
   if (!equals) return error_set(err, ERR_BadValue, "--setParameter %s: expected name=value", assignment);
@@ -184,7 +184,7 @@ static bool set_text(struct parameters *all, const char *assignment, struct erro
 }
 
 // Prints the assignments whose parameters this process has, and exits. Returns only if a value is invalid.
-static bool print_accepted(struct parameters *p, const char *const *assignments, struct error *err) {
+[[nodiscard]] static bool print_accepted(struct parameters *p, const char *const *assignments, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   for (; *assignments; assignments++) {
     const char *name = arena_strndup(a, *assignments, strcspn(*assignments, "="));
@@ -207,7 +207,7 @@ static void add_tunables(struct parameters *p) {
 static bool uses_system_authorities;
 
 // The system's certificate authorities issue certificates to anybody, so they are never trusted by default.
-static bool check_authorities(const struct options *o, struct error *err) {
+[[nodiscard]] static bool check_authorities(const struct options *o, struct error *err) {
   bool has_file = options_has(o, "tlsCAFile");
   if (!strcmp(options_string(o, "tlsMode", "disabled"), "disabled") || has_file != uses_system_authorities) return true;
   return error_set(err, ERR_InvalidOptions, "TLS needs either --tlsCAFile or --setParameter tlsUseSystemCA=true%s",
@@ -240,7 +240,8 @@ static bool append_one(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-static bool append_requested(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_requested(const struct parameters *p, const struct request *r, bson_t *reply,
+                                           struct error *err) {
   bson_iter_t it = r->first;
   bson_t details;
   bool all = BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), "*");

@@ -31,10 +31,11 @@ void parameters_free(struct parameters *p);
 // Applies each --setParameter name=value of the command line. Fails with BadValue, naming the parameter and its
 // problem.
 // With --checkParameters, prints the assignments whose parameters this process has and exits with 0.
-bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err);
+[[nodiscard]] bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err);
 
 // These functions implement getParameter and setParameter.
-bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
-bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply,
+                                  struct error *err);
+[[nodiscard]] bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -107,7 +107,7 @@ void current_op_append(struct loop *l, const char *host, bool internal,
 }
 
 // Returns the filter that consists of all fields that are not options, as in {currentOp: 1, secs_running: {$gt: 3}}.
-static const struct match *filter_of(struct request *r, struct error *err) {
+[[nodiscard]] static const struct match *filter_of(struct request *r, struct error *err) {
   bson_t *filter = arena_bson(r->op->arena);
   bson_iter_t it = doc_iter(r->body);
   (void)bson_iter_next(&it); // the command's name

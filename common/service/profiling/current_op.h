@@ -11,11 +11,11 @@ void current_op_append(struct loop *l, const char *host, bool internal,
                        void (*transaction)(const struct request *r, bson_t *doc), bson_t *array, uint32_t *n);
 
 // Validates the options of the stage $currentOp.
-bool current_op_check_options(const bson_value_t *options, struct error *err);
+[[nodiscard]] bool current_op_check_options(const bson_value_t *options, struct error *err);
 
 // Builds the reply of the currentOp command. The command's fields other than its options filter the documents in
 // `array`.
-bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err);
+[[nodiscard]] bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err);
 
 // Kills an operation of this process, and appends the reply of killOp, which is the same if there is no such operation.
 // Internal jobs are listed but cannot be killed, because nothing would restart them.

@@ -122,7 +122,7 @@ void profile_log(const struct profile *p, const struct request *r, int64_t micro
 
 // --- the command ---
 
-static bool number_field(const bson_t *body, const char *name, double *out, struct error *err) {
+[[nodiscard]] static bool number_field(const bson_t *body, const char *name, double *out, struct error *err) {
   bson_iter_t it;
   if (!doc_get(body, name, &it)) return true;
   if (!iter_is_number(&it))
@@ -132,7 +132,7 @@ static bool number_field(const bson_t *body, const char *name, double *out, stru
   return true;
 }
 
-static bool check_level(double level, bool routes, struct error *err) {
+[[nodiscard]] static bool check_level(double level, bool routes, struct error *err) {
   if (routes && level != 0 && level != -1)
     return error_set(err, ERR_BadValue,
                      "Profiling is not permitted on mongoS: the 'profile' field should be 0 to change 'slowms', "
@@ -140,7 +140,7 @@ static bool check_level(double level, bool routes, struct error *err) {
   return true;
 }
 
-static bool set_filter(struct profile *p, const struct request *r, struct error *err) {
+[[nodiscard]] static bool set_filter(struct profile *p, const struct request *r, struct error *err) {
   bson_iter_t it;
   if (!doc_get(r->body, "filter", &it)) return true;
   bool unset = !strcmp(doc_str(r->body, "filter", ""), "unset");

@@ -42,7 +42,7 @@ void profile_log(const struct profile *p, const struct request *r, int64_t micro
                  const struct error *err);
 
 // Implements the `profile` command.
-bool profile_set(struct profile *p, const struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool profile_set(struct profile *p, const struct request *r, bson_t *reply, struct error *err);
 // Appends the sections of serverStatus().metrics that count queries and documents.
 void profile_append_metrics(const struct profile *p, bson_t *metrics);
 // Appends the sections opLatencies, globalLock, asserts and extra_info of serverStatus.

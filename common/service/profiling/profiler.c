@@ -60,11 +60,11 @@ void profiled_set_level(struct profiled *d, int level) {
   if (level != PROFILE_OFF && !d->most_bytes) d->most_bytes = PROFILE_BYTES;
 }
 
-static bool give_up(struct budget *b, struct error *err) {
+[[nodiscard]] static bool give_up(struct budget *b, struct error *err) {
   return error_set(err, ERR_BadValue, "the filter takes too long to be asked after every command");
 }
 
-static struct profile_filter *filter_new(const bson_t *filter, struct error *err) {
+[[nodiscard]] static struct profile_filter *filter_new(const bson_t *filter, struct error *err) {
   struct arena *a = arena_new();
   struct profile_filter *f = arena_alloc(a, sizeof *f);
   *f = (struct profile_filter){

@@ -32,7 +32,8 @@ struct profiled *profiler_get(struct profiler *p, const char *db);
 void profiler_forget(struct profiler *p, const char *db); // Call it when the database is dropped.
 
 void profiled_set_level(struct profiled *d, int level); // Also creates system.profile, unless the level is off.
-bool profiled_set_filter(struct profiled *d, const bson_t *filter, struct error *err); // A NULL filter removes it.
+[[nodiscard]] bool profiled_set_filter(struct profiled *d, const bson_t *filter,
+                                       struct error *err);            // A NULL filter removes it.
 void profiled_append_filter(const struct profiled *d, bson_t *reply); // The database must have a filter.
 // A filter that fails, or takes more than about a millisecond, does not match.
 bool profiled_matches(struct profiled *d, const bson_t *report);

@@ -234,7 +234,7 @@ struct listing {
   struct buf hashes; // the hashes of the entries that existed when the listing began
 };
 
-static bool read_transform(const bson_t *transform, struct listing *l, struct error *err) {
+[[nodiscard]] static bool read_transform(const bson_t *transform, struct listing *l, struct error *err) {
   enum { SECRET_BYTES = 1024 };
   const char *algorithm = doc_str(transform, "algorithm", "");
   bson_iter_t it;
@@ -250,7 +250,7 @@ static bool read_transform(const bson_t *transform, struct listing *l, struct er
          error_set(err, ERR_BadValue, "'hmacKey' must have %d to %d bytes", HASH, SECRET_BYTES);
 }
 
-static bool read_argument(const bson_value_t *argument, struct listing *l, struct error *err) {
+[[nodiscard]] static bool read_argument(const bson_value_t *argument, struct listing *l, struct error *err) {
   if (argument->value_type != BSON_TYPE_DOCUMENT)
     return error_set(err, ERR_FailedToParse, "$queryStats value must be an object. Found: %s",
                      type_name(argument->value_type));

@@ -17,8 +17,8 @@ void query_stats_free(struct query_stats *s); // NULL is allowed
 // Updates the statistics. Call it after each command of a client. Does not yield.
 void query_stats_count(struct query_stats *s, const struct request *r, int64_t micros, const bson_t *reply);
 // Appends the stage's documents to the array. May yield.
-bool query_stats_list(struct query_stats *s, struct request *r, const bson_value_t *argument, bson_t *array,
-                      struct error *err);
+[[nodiscard]] bool query_stats_list(struct query_stats *s, struct request *r, const bson_value_t *argument,
+                                    bson_t *array, struct error *err);
 // Appends to the reply of explain the queryShapeHash under which a find or an aggregate is listed. Appends nothing for
 // other commands.
 void query_stats_append_hash(const struct request *r, const bson_t *command, bson_t *reply);

@@ -19,7 +19,7 @@ void report_subject(const struct request *r, bson_t *out);
 void report_command(const struct request *r, int64_t micros, const bson_t *reply, const struct error *err, bson_t *out);
 void report_log(const struct request *r, const bson_t *report);
 // Refuses a filter on a field that no report has.
-bool report_check_filter(const bson_t *filter, struct error *err);
+[[nodiscard]] bool report_check_filter(const bson_t *filter, struct error *err);
 
 // Logs a slow step of the event loop with the command that `op` runs. `op` may be NULL. See common/net/loop/steps.h.
 struct operation;

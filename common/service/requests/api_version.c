@@ -10,17 +10,17 @@
 
 enum { API_VERSION_MISSING = 4886600 }; // an error code
 
-static bool not_allowed(struct error *err, const char *kind, const char *name) {
+[[nodiscard]] static bool not_allowed(struct error *err, const char *kind, const char *name) {
   return error_set(err, ERR_APIStrictError, "%s %s is not allowed with 'apiStrict: true' in API Version 1", kind, name);
 }
 
-static bool check_stage_name(const char *name, struct error *err) {
+[[nodiscard]] static bool check_stage_name(const char *name, struct error *err) {
   static const char unstable[] = "$currentOp $indexStats $listClusterCatalog $listLocalSessions $listSessions "
                                  "$planCacheStats $shardedDataDistribution";
   return !known_fields_contain(unstable, name) || not_allowed(err, "stage", name);
 }
 
-static bool check_first_stage(const bson_t *command, struct error *err) {
+[[nodiscard]] static bool check_first_stage(const bson_t *command, struct error *err) {
   bson_t pipeline, stage;
   bson_iter_t it;
   if (!doc_doc(command, "pipeline", &pipeline) || !doc_doc(&pipeline, "0", &stage)) return true;
@@ -28,7 +28,7 @@ static bool check_first_stage(const bson_t *command, struct error *err) {
 }
 
 // Searches a pipeline, projection or sort at every depth for stages and operators that are outside the Stable API.
-static bool check_nested(const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool check_nested(const bson_t *doc, struct error *err) {
   for (bson_iter_t it = doc_iter(doc); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (!check_stage_name(name, err)) return false;
@@ -44,7 +44,7 @@ static bool check_nested(const bson_t *doc, struct error *err) {
   return true;
 }
 
-static bool check_indexes(const bson_t *indexes, struct error *err) {
+[[nodiscard]] static bool check_indexes(const bson_t *indexes, struct error *err) {
   for (bson_iter_t it = doc_iter(indexes); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
     const bson_t *index = ITER_DOC(&it);
@@ -55,7 +55,7 @@ static bool check_indexes(const bson_t *indexes, struct error *err) {
   return true;
 }
 
-static bool check_contents(const struct command_definition *d, const bson_t *command, struct error *err) {
+[[nodiscard]] static bool check_contents(const struct command_definition *d, const bson_t *command, struct error *err) {
   for (bson_iter_t it = doc_iter(command); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (d->unstable_fields && known_fields_contain(d->unstable_fields, name))

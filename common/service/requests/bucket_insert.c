@@ -20,7 +20,7 @@ struct restore {
   bson_t *concern_error; // the first writeConcernError, or empty
 };
 
-static bool read_options(struct restore *x, struct error *err) {
+[[nodiscard]] static bool read_options(struct restore *x, struct error *err) {
   struct request *r = x->r;
   bson_t *list = arena_bson(r->op->arena), *answer = arena_bson(r->op->arena), cursor, batch, entry, options;
   BCON_APPEND(list, "listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(x->collection), "}");
@@ -34,7 +34,8 @@ static bool read_options(struct restore *x, struct error *err) {
 
 // Decoding can produce strings that are not UTF-8, so each measurement is validated like a client's document.
 // Sets *keeps_order to bucket_keeps_meta_order() of the batch's buckets, which all agree in it.
-static bool fill_batch(struct restore *x, struct bson_array *batch, bool *keeps_order, struct error *err) {
+[[nodiscard]] static bool fill_batch(struct restore *x, struct bson_array *batch, bool *keeps_order,
+                                     struct error *err) {
   bson_t bucket;
   while (batch->n < BATCH_DOCUMENTS && batch->bytes < BATCH_BYTES) {
     if (x->next == x->n) {
@@ -53,7 +54,7 @@ static bool fill_batch(struct restore *x, struct bson_array *batch, bool *keeps_
   return true;
 }
 
-static bool insert_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool insert_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct restore *x = ctx;
   struct bson_array batch = {.bson = arena_bson(op->arena)};
   bson_t *insert = arena_bson(op->arena), *answer = arena_bson(op->arena), part, first;

@@ -6,7 +6,7 @@
 
 // Unpacks the buckets of an insert command and inserts their measurements into `collection`. The first error fails the
 // whole command, and earlier measurements remain. May yield.
-bool bucket_insert_run(struct request *r, struct dispatcher *d, const char *collection, bson_t *reply,
-                       struct error *err);
+[[nodiscard]] bool bucket_insert_run(struct request *r, struct dispatcher *d, const char *collection, bson_t *reply,
+                                     struct error *err);
 
 #endif

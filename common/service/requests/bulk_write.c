@@ -19,7 +19,7 @@ const char *write_statements_field(enum write_kind kind) {
 
 // --- the command ---
 
-static bool read_namespaces(struct bulk *b, struct error *err) {
+[[nodiscard]] static bool read_namespaces(struct bulk *b, struct error *err) {
   struct documents docs;
   bson_t doc;
   if (!request_documents(b->r, "nsInfo", &docs, err)) return false;
@@ -39,7 +39,7 @@ static bool read_namespaces(struct bulk *b, struct error *err) {
 }
 
 // Rejects unknown fields. Ignoring a field such as "sort" could change a different document than the client intended.
-static bool check_fields(const bson_t *doc, enum write_kind kind, struct error *err) {
+[[nodiscard]] static bool check_fields(const bson_t *doc, enum write_kind kind, struct error *err) {
   static const char *const known[][12] = {
       [WRITE_INSERT] = {"insert", "document"},
       [WRITE_UPDATE] = {"update", "filter", "sort", "multi", "updateMods", "upsert", "arrayFilters", "hint",
@@ -57,7 +57,7 @@ static bool check_fields(const bson_t *doc, enum write_kind kind, struct error *
   return true;
 }
 
-static bool read_op(struct bulk *b, const bson_t *doc, struct bulk_op *out, struct error *err) {
+[[nodiscard]] static bool read_op(struct bulk *b, const bson_t *doc, struct bulk_op *out, struct error *err) {
   static const char *const same[] = {"hint", "collation", "arrayFilters", "upsert", "sort", NULL};
   struct arena *a = b->r->op->arena;
   bson_iter_t it;
@@ -92,7 +92,7 @@ static bool read_op(struct bulk *b, const bson_t *doc, struct bulk_op *out, stru
   return true;
 }
 
-static bool read_ops(struct bulk *b, struct error *err) {
+[[nodiscard]] static bool read_ops(struct bulk *b, struct error *err) {
   struct documents docs;
   bson_t doc;
   if (!request_documents(b->r, "ops", &docs, err)) return false;

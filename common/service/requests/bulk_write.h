@@ -31,7 +31,7 @@ struct bulk {
   size_t n_rows;
 };
 
-bool bulk_parse(struct request *r, struct bulk *out, struct error *err);
+[[nodiscard]] bool bulk_parse(struct request *r, struct bulk *out, struct error *err);
 // Returns how many statements, starting at `from`, can be sent as one batch. Returns 0 if none remain, or if an error
 // has ended the command.
 size_t bulk_batch_length(const struct bulk *b, size_t from);
@@ -45,8 +45,8 @@ void bulk_append_counts(const struct bulk *b, bson_t *reply);
 
 // Explains the bulkWrite `explained` by calling `explain` for the equivalent insert, update or delete. Fails with
 // InvalidLength unless it has exactly one statement. Yields if `explain` does.
-bool bulk_explain(struct request *r, const bson_t *explained,
-                  bool (*explain)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
-                  struct error *err);
+[[nodiscard]] bool bulk_explain(struct request *r, const bson_t *explained,
+                                bool (*explain)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
+                                struct error *err);
 
 #endif

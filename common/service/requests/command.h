@@ -135,13 +135,14 @@ struct profile *dispatcher_profile(struct dispatcher *d); // profile.h
 void dispatch(struct dispatcher *d, struct operation *op, struct connection *conn, const struct message *m,
               bson_t *reply);
 // Runs a command in this process as if a client had sent it, for example for explain, bulkWrite and tests.
-bool dispatch_local(struct dispatcher *d, struct operation *op, const char *db, const bson_t *body, bson_t *reply,
-                    struct error *err);
+[[nodiscard]] bool dispatch_local(struct dispatcher *d, struct operation *op, const char *db, const bson_t *body,
+                                  bson_t *reply, struct error *err);
 // Builds a request without a connection or deadline, for an operation that outlives its client. Fails if a generic
 // argument of `body` is invalid, but makes none of the dispatcher's other checks. `body`, `db` and `command` must outlive
 // the request.
-bool request_detached(struct request *out, struct operation *op, void *daemon, const struct command *command,
-                      const char *db, const bson_t *body, struct error *err);
+[[nodiscard]] bool request_detached(struct request *out, struct operation *op, void *daemon,
+                                    const struct command *command, const char *db, const bson_t *body,
+                                    struct error *err);
 
 void dispatcher_metrics(const struct dispatcher *d, bson_t *out); // Appends metrics.commands of serverStatus.
 void dispatcher_list(const struct dispatcher *d, bson_t *out);    // Appends the reply of listCommands.
@@ -150,13 +151,14 @@ void dispatcher_list(const struct dispatcher *d, bson_t *out);    // Appends the
 // accepts any field (known_fields.h).
 //
 // Checks the types and ranges of a write concern's fields. Fails with FailedToParse or TypeMismatch.
-bool request_check_write_concern(const bson_t *concern, struct error *err);
+[[nodiscard]] bool request_check_write_concern(const bson_t *concern, struct error *err);
 // Fails with InvalidNamespace (73) unless the request names a valid collection.
-bool request_needs_collection(const struct request *r, struct error *err);
+[[nodiscard]] bool request_needs_collection(const struct request *r, struct error *err);
 // Fails with IDLFailedToParse if the field is missing, and with TypeMismatch (14) unless it is a document or an array.
-bool request_required_doc(const struct request *r, const char *field, bson_t *out, struct error *err);
-bool request_required_str(const struct request *r, const char *field, const char **out, struct error *err);
-bool namespace_valid(const char *ns, struct error *err);
+[[nodiscard]] bool request_required_doc(const struct request *r, const char *field, bson_t *out, struct error *err);
+[[nodiscard]] bool request_required_str(const struct request *r, const char *field, const char **out,
+                                        struct error *err);
+[[nodiscard]] bool namespace_valid(const char *ns, struct error *err);
 const char *namespace_database(struct arena *a, const char *ns); // Returns "db" for "db.coll" and for "db".
 // An iterator over the documents of an array field, or of the section of kind 1 with the same name.
 struct documents {
@@ -168,7 +170,8 @@ struct documents {
 };
 // Opens that iterator. Fails with InvalidLength for more than 100,000 documents. The handler must check for an empty
 // list.
-bool request_documents(const struct request *r, const char *field, struct documents *out, struct error *err);
+[[nodiscard]] bool request_documents(const struct request *r, const char *field, struct documents *out,
+                                     struct error *err);
 bool documents_next(struct documents *d, bson_t *doc);
 
 #endif

@@ -99,7 +99,7 @@ bool dispatcher_outlives_client(void *dispatcher, const bson_t *command) {
 // --- running a command ---
 
 // Makes the checks that the command's flags require.
-static bool check_flags(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_flags(const struct request *r, struct error *err) {
   unsigned flags = r->command->flags;
   if (r->message->opcode == OP_QUERY && !(flags & CMD_OP_QUERY)) {
     return error_set(err, ERR_UnsupportedOpQueryCommand,
@@ -113,7 +113,8 @@ static bool check_flags(const struct request *r, struct error *err) {
 }
 
 // Replies to a request such as {drop: "c", help: true}, which asks for the command's help instead of running it.
-static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t *reply,
+                                      struct error *err) {
   const struct command *c = r->command;
   if (!BSON_ITER_HOLDS_BOOL(help) && !iter_is_number(help))
     return error_set(err, ERR_TypeMismatch, "BSON field 'request.help' is the wrong type, expected a bool or a number");
@@ -123,7 +124,7 @@ static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t
 
 // Checks that a small container has room for the copies that precede the command's first memory check. A router checks
 // each statement of a batch of writes instead, unless it is in a transaction. A member checks each inserted document.
-static bool check_memory(const struct dispatcher *d, const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_memory(const struct dispatcher *d, const struct request *r, struct error *err) {
   enum { PARSED_COPIES = 2 };
   size_t bytes = r->body->len;
   for (size_t i = 0; i < r->message->n_sequences; i++) bytes += r->message->sequences[i].len;
@@ -133,7 +134,8 @@ static bool check_memory(const struct dispatcher *d, const struct request *r, st
   return (batch && !r->autocommit_given) || memory_admits(bytes, FORWARDED_COPIES, err);
 }
 
-static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply,
+                              struct error *err) {
   r->command = &e->command;
   r->user = operation_user(r->op);
   r->guard = r->conn ? d->hooks.guard : NULL;
@@ -167,8 +169,8 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
                    e->command.name, reply->len, limit);
 }
 
-static bool parse_and_run(struct dispatcher *d, struct request *r, const struct message *m, const char *db,
-                          bson_t *reply, struct error *err) {
+[[nodiscard]] static bool parse_and_run(struct dispatcher *d, struct request *r, const struct message *m,
+                                        const char *db, bson_t *reply, struct error *err) {
   if (!request_parse(r, symbols_convert_name(r->op->arena, m, d->hooks.routes), db, err)) return false;
   struct entry *e = map_gets(d->by_name, r->name);
   if (!e) {

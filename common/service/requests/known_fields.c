@@ -61,7 +61,7 @@ static const bson_type_t listed[] = {BSON_TYPE_BOOL,       BSON_TYPE_UTF8,   BSO
                                      BSON_TYPE_ARRAY,      BSON_TYPE_INT64,  BSON_TYPE_INT32,
                                      BSON_TYPE_DECIMAL128, BSON_TYPE_DOUBLE, BSON_TYPE_BINARY};
 
-static bool wrong_type(const char *where, const bson_iter_t *it, uint32_t types, struct error *err) {
+[[nodiscard]] static bool wrong_type(const char *where, const bson_iter_t *it, uint32_t types, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf names = {0};
   bool several = (types & (types - 1)) != 0;
   for (size_t i = 0; i < sizeof listed / sizeof *listed; i++) {
@@ -78,7 +78,7 @@ bool field_below(struct error *err, const char *field, int64_t least, int64_t ac
 }
 
 // Checks the options in a command's `cursor` field.
-static bool check_cursor(const bson_iter_t *at, struct error *err) {
+[[nodiscard]] static bool check_cursor(const bson_iter_t *at, struct error *err) {
   for (bson_iter_t it = iter_children(at); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "batchSize") != 0) {
       return error_set(err, ERR_IDLUnknownField, "BSON field 'cursor.%s' is an unknown field.", bson_iter_key(&it));
@@ -92,7 +92,7 @@ static bool check_cursor(const bson_iter_t *at, struct error *err) {
   return true;
 }
 
-static bool check_uuid(const char *where, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_uuid(const char *where, const bson_iter_t *it, struct error *err) {
   bson_subtype_t subtype;
   uint32_t len;
   const uint8_t *data;
@@ -102,7 +102,8 @@ static bool check_uuid(const char *where, const bson_iter_t *it, struct error *e
 }
 
 // Checks that a field's value has one of the types that its word allows.
-static bool check_type(const char *where, const char *word, size_t len, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_type(const char *where, const char *word, size_t len, const bson_iter_t *it,
+                                     struct error *err) {
   const char *colon = memchr(word, ':', len);
   bson_type_t type = bson_iter_type(it);
   if (!colon) return true;
@@ -115,7 +116,7 @@ static bool check_type(const char *where, const char *word, size_t len, const bs
   return colon[1] != 'c' || check_cursor(it, err);
 }
 
-static bool check_required(const char *where, const char *words, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool check_required(const char *where, const char *words, const bson_t *doc, struct error *err) {
   for (const char *mark = words; (mark = strchr(mark, '!')); mark++) {
     const char *word = mark;
     while (word > words && word[-1] != ' ') word--;
@@ -128,8 +129,8 @@ static bool check_required(const char *where, const char *words, const bson_t *d
   return true;
 }
 
-static bool check_field(const char *where, const char *words, const char *more, const bson_iter_t *it,
-                        struct error *err) {
+[[nodiscard]] static bool check_field(const char *where, const char *words, const char *more, const bson_iter_t *it,
+                                      struct error *err) {
   size_t len;
   const char *word = find_word(words, bson_iter_key(it), &len);
   if (word) return check_type(where, word, len, it, err);
@@ -142,8 +143,8 @@ static bool check_field(const char *where, const char *words, const char *more, 
 }
 
 // `where` names the document in error messages. `more` lists further allowed fields, whose types are not checked here.
-static bool check_document(const char *where, const char *words, const char *more, const bson_t *doc,
-                           struct error *err) {
+[[nodiscard]] static bool check_document(const char *where, const char *words, const char *more, const bson_t *doc,
+                                         struct error *err) {
   bson_iter_t it;
   for (struct elements e = elements_of(doc); elements_next(&e);) {
     // Skip $db and $clusterTime early, because drivers send them with every command and no command defines them itself.
@@ -166,7 +167,7 @@ bool known_fields_check_modify(const bson_t *body, struct error *err) {
   return !why || error_set(err, ERR_FailedToParse, "%s", why);
 }
 
-static bool check_cursor_ids(const bson_t *body, struct error *err) {
+[[nodiscard]] static bool check_cursor_ids(const bson_t *body, struct error *err) {
   for (bson_iter_t it = doc_children(body, "cursors"); bson_iter_next(&it);)
     if (!BSON_ITER_HOLDS_INT64(&it)) return wrong_type("killCursors.cursors", &it, type_bit(BSON_TYPE_INT64), err);
   return true;
@@ -178,7 +179,7 @@ static const char *called(const struct command_definition *k) {
   return strcmp(k->name, "distinct") != 0 ? k->name : "distinctCommandRequest";
 }
 
-static bool check_body(const struct command_definition *k, const bson_t *body, struct error *err) {
+[[nodiscard]] static bool check_body(const struct command_definition *k, const bson_t *body, struct error *err) {
   if (!check_document(called(k), k->fields, generic, body, err)) return false;
   if (!strcmp(k->name, "aggregate")) return collection_uuid_check_aggregate(body, err);
   if (!strcmp(k->name, "killCursors")) return check_cursor_ids(body, err);
@@ -187,7 +188,7 @@ static bool check_body(const struct command_definition *k, const bson_t *body, s
 
 // Checks only the structure of an update's pipeline. The contents of its stages are checked when the statement is
 // parsed.
-static bool check_pipeline(const bson_t *stages, struct error *err) {
+[[nodiscard]] static bool check_pipeline(const bson_t *stages, struct error *err) {
   bson_iter_t stage;
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
@@ -204,7 +205,7 @@ static bool check_pipeline(const bson_t *stages, struct error *err) {
   return true;
 }
 
-static bool check_array_filters(const bson_t *filters, struct error *err) {
+[[nodiscard]] static bool check_array_filters(const bson_t *filters, struct error *err) {
   for (bson_iter_t it = doc_iter(filters); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it))
       return wrong_type("update.updates.arrayFilters", &it, type_bit(BSON_TYPE_DOCUMENT), err);
@@ -213,7 +214,7 @@ static bool check_array_filters(const bson_t *filters, struct error *err) {
 }
 
 // Checks the values that make the whole command fail, and not only their statement.
-static bool check_values(const struct command_definition *k, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool check_values(const struct command_definition *k, const bson_t *doc, struct error *err) {
   bson_iter_t it;
   if (!strcmp(k->name, "delete") && doc_get(doc, "limit", &it) && iter_i64(&it) != 0 && iter_i64(&it) != 1) {
     return error_set(err, ERR_FailedToParse, "The limit field in delete objects must be 0 or 1. Got %lld",
@@ -233,13 +234,14 @@ static bool check_values(const struct command_definition *k, const bson_t *doc, 
   return check_array_filters(list, err);
 }
 
-static bool check_statement(const struct command_definition *k, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool check_statement(const struct command_definition *k, const bson_t *doc, struct error *err) {
   char where[64];
   (void)stpcpy(stpcpy(stpcpy(where, k->name), "."), k->statements); // both come from commands.def
   return check_document(where, k->statement_fields, "", doc, err) && check_values(k, doc, err);
 }
 
-static bool check_statements(const struct command_definition *k, const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_statements(const struct command_definition *k, const struct request *r,
+                                           struct error *err) {
   struct documents docs;
   bson_t doc;
   struct error missing; // is ignored, because the handler reports a missing list
@@ -251,7 +253,7 @@ static bool check_statements(const struct command_definition *k, const struct re
 }
 
 // Checks the verbosity of an explain, and checks the explained command against its own definition.
-static bool check_explained(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_explained(const struct request *r, struct error *err) {
   bson_t inner, list;
   bson_iter_t it;
   const char *verbosity = doc_str(r->body, "verbosity", "queryPlanner");

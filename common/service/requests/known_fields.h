@@ -12,16 +12,16 @@ bool known_field_is_generic(const char *field); // Returns true if any command m
 // field, TypeMismatch for a wrong type, and IDLFailedToParse for a missing field. The handler checks that the list of
 // statements is present, because it may arrive in a document sequence outside the body. A request with a shard version
 // or a database version is not checked again, because the daemon that forwarded it has checked it.
-bool known_fields_check(const struct command_definition *k, const struct request *r, struct error *err);
+[[nodiscard]] bool known_fields_check(const struct command_definition *k, const struct request *r, struct error *err);
 
 // Returns true if a list of fields (see struct command_definition) contains the name.
 bool known_fields_contain(const char *fields, const char *name);
 
 // Sets the error for a field whose value is below its minimum, and returns false.
-bool field_below(struct error *err, const char *field, int64_t least, int64_t actual);
+[[nodiscard]] bool field_below(struct error *err, const char *field, int64_t least, int64_t actual);
 
 // Rejects contradictory options of findAndModify. In a transaction, request_check_statement() makes this check, because the
 // error must abort the transaction.
-bool known_fields_check_modify(const bson_t *body, struct error *err);
+[[nodiscard]] bool known_fields_check_modify(const bson_t *body, struct error *err);
 
 #endif

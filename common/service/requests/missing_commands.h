@@ -6,6 +6,6 @@
 
 // Sets the error for the command `name`, and returns false. If the command belongs to an unsupported feature of
 // MongoDB, the message names that feature and the alternative. Does not yield.
-bool missing_command(const char *name, bool on_router, struct error *err);
+[[nodiscard]] bool missing_command(const char *name, bool on_router, struct error *err);
 
 #endif

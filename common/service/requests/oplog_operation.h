@@ -40,7 +40,8 @@ struct oplog_operations {
 
 // Parses the body of an applyOps command. Entries with op "n" are left out. The result is allocated from `a` and points
 // into `body`.
-bool oplog_operations_parse(struct arena *a, const bson_t *body, struct oplog_operations *out, struct error *err);
+[[nodiscard]] bool oplog_operations_parse(struct arena *a, const bson_t *body, struct oplog_operations *out,
+                                          struct error *err);
 // Returns the update command that stores `after` as the operation's document. If `before` is not NULL, the command matches
 // only a document that still equals it.
 const bson_t *oplog_operation_replacement(struct arena *a, const bson_t *body, const struct oplog_operation *o,

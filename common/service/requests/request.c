@@ -9,7 +9,7 @@
 enum { QUERY_SECONDARY_OK = 4 };
 
 // Reads a generic argument that must be a document. Fails with TypeMismatch otherwise.
-static bool take_doc(const bson_iter_t *it, bool *has, bson_t *view, struct error *err) {
+[[nodiscard]] static bool take_doc(const bson_iter_t *it, bool *has, bson_t *view, struct error *err) {
   if (!BSON_ITER_HOLDS_DOCUMENT(it)) {
     return error_set(err, ERR_TypeMismatch, "BSON field '%s' is the wrong type, expected type 'object'",
                      bson_iter_key(it));
@@ -19,7 +19,7 @@ static bool take_doc(const bson_iter_t *it, bool *has, bson_t *view, struct erro
   return true;
 }
 
-static bool take_lsid(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_lsid(struct request *r, const bson_iter_t *it, struct error *err) {
   if (!take_doc(it, &r->has_lsid, &r->lsid_doc, err)) return false;
   if (doc_uuid(&r->lsid_doc, "id", r->lsid)) return true;
   r->has_lsid = false;
@@ -29,7 +29,7 @@ static bool take_lsid(struct request *r, const bson_iter_t *it, struct error *er
              : error_set(err, ERR_IDLFailedToParse, "BSON field 'lsid.id' is missing but a required field");
 }
 
-static bool take_txn_number(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_txn_number(struct request *r, const bson_iter_t *it, struct error *err) {
   if (!BSON_ITER_HOLDS_INT(it)) {
     return error_set(err, ERR_TypeMismatch, "BSON field 'txnNumber' is the wrong type, expected type 'long'");
   }
@@ -39,7 +39,7 @@ static bool take_txn_number(struct request *r, const bson_iter_t *it, struct err
 }
 
 // Reads autocommit or startTransaction. Each accepts only one value, which is `allowed`.
-static bool take_transaction_field(const bson_iter_t *it, bool allowed, bool *given, struct error *err) {
+[[nodiscard]] static bool take_transaction_field(const bson_iter_t *it, bool allowed, bool *given, struct error *err) {
   const char *name = bson_iter_key(it);
   if (!BSON_ITER_HOLDS_BOOL(it)) {
     return error_set(err, ERR_TypeMismatch, "BSON field '%s' is the wrong type, expected type 'bool'", name);
@@ -51,7 +51,7 @@ static bool take_transaction_field(const bson_iter_t *it, bool allowed, bool *gi
   return true;
 }
 
-static bool take_max_time(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_max_time(struct request *r, const bson_iter_t *it, struct error *err) {
   bson_iter_t copy = *it;
   int64_t ms;
   if (!iter_is_number(it)) {
@@ -69,18 +69,18 @@ static bool take_max_time(struct request *r, const bson_iter_t *it, struct error
   return true;
 }
 
-static bool take_read_preference(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_read_preference(struct request *r, const bson_iter_t *it, struct error *err) {
   return take_doc(it, &r->has_read_preference, &r->read_preference, err) &&
          read_mode_parse(&r->read_preference, &r->read_mode, err) &&
          read_preference_check(r->read_mode, &r->read_preference, err);
 }
 
-static bool take_read_concern(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_read_concern(struct request *r, const bson_iter_t *it, struct error *err) {
   bson_t doc;
   return take_doc(it, &r->has_read_concern, &doc, err) && request_take_read_concern(r, &doc, err);
 }
 
-static bool take_write_concern(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_write_concern(struct request *r, const bson_iter_t *it, struct error *err) {
   return take_doc(it, &r->has_write_concern, &r->write_concern, err) &&
          request_check_write_concern(&r->write_concern, err);
 }
@@ -92,7 +92,7 @@ static bool take_comment(struct request *r, const bson_iter_t *it) {
   return true;
 }
 
-static bool take_db(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_db(struct request *r, const bson_iter_t *it, struct error *err) {
   if (!BSON_ITER_HOLDS_UTF8(it)) return error_set(err, ERR_TypeMismatch, "$db must be a string");
   uint32_t len;
   const char *db = bson_iter_utf8(it, &len);
@@ -103,7 +103,7 @@ static bool take_db(struct request *r, const bson_iter_t *it, struct error *err)
   return true;
 }
 
-static bool take_field(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_field(struct request *r, const bson_iter_t *it, struct error *err) {
   const char *name = bson_iter_key(it);
   switch (name[0]) {
   case '$':
@@ -130,7 +130,7 @@ static bool take_field(struct request *r, const bson_iter_t *it, struct error *e
 }
 
 // Reads the first field. Its name is the command's name, and its value is the collection if it is a string.
-static bool take_first(struct request *r, struct error *err) {
+[[nodiscard]] static bool take_first(struct request *r, struct error *err) {
   if (!doc_first(r->body, &r->first)) {
     return error_set(err, ERR_CommandNotFound, "no such command: ''");
   }
@@ -146,7 +146,7 @@ static bool take_first(struct request *r, struct error *err) {
 }
 
 // An OP_QUERY names its database in "db.$cmd", and may wrap the command in $query beside $readPreference.
-static bool take_query(struct request *r, struct error *err) {
+[[nodiscard]] static bool take_query(struct request *r, struct error *err) {
   const char *ns = r->message->query_ns, *dot = strchr(ns, '.');
   if (!dot || strcmp(dot, ".$cmd") != 0) {
     return error_set(
@@ -163,7 +163,7 @@ static bool take_query(struct request *r, struct error *err) {
 }
 
 // Accepts '$' in a database's name, because each command decides whether it rejects a namespace in such a database.
-static bool database_check(const char *db, struct error *err) {
+[[nodiscard]] static bool database_check(const char *db, struct error *err) {
   enum { LONGEST = 63 };
   size_t len = strlen(db);
   if (len > 0 && len <= LONGEST && strcspn(db, "/\\. \"") == len) return true;
@@ -180,7 +180,7 @@ static const char *join_namespace(struct arena *a, const char *db, const char *c
   return ns;
 }
 
-static bool take_fields(struct request *r, struct error *err) {
+[[nodiscard]] static bool take_fields(struct request *r, struct error *err) {
   if (!take_first(r, err)) return false;
   bson_iter_t it = r->first;
   if (!take_field(r, &it, err)) return false;

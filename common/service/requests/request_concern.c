@@ -11,18 +11,18 @@ enum {
   MOST_MEMBERS = 50,                     // the largest valid w
 };
 
-static bool wrong_type(struct error *err, const char *field, const char *expected) {
+[[nodiscard]] static bool wrong_type(struct error *err, const char *field, const char *expected) {
   return error_set(err, ERR_TypeMismatch, "BSON field '%s' is the wrong type, expected type '%s'", field, expected);
 }
 
 // Rejects an unknown field of a concern, because a successful reply would imply a guarantee that was not provided.
-static bool unknown_field(struct error *err, const char *where, const char *field) {
+[[nodiscard]] static bool unknown_field(struct error *err, const char *where, const char *field) {
   return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", where, field);
 }
 
 // --- read concern ---
 
-static bool check_times(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_times(const struct request *r, struct error *err) {
   if (r->after_cluster_time && r->at_cluster_time) {
     return error_set(err, ERR_InvalidOptions,
                      "Specifying a timestamp for readConcern snapshot in a causally consistent session is not allowed");
@@ -38,7 +38,7 @@ static bool check_times(const struct request *r, struct error *err) {
                    "afterClusterTime field can be set only if level is equal to majority, local, or snapshot");
 }
 
-static bool take_level(struct request *r, const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool take_level(struct request *r, const bson_iter_t *it, struct error *err) {
   static const char *const names[] = {"local", "available", "majority", "linearizable", "snapshot"};
   if (!BSON_ITER_HOLDS_UTF8(it)) return wrong_type(err, "readConcern.level", "string");
   const char *name = bson_iter_utf8(it, NULL);
@@ -51,7 +51,7 @@ static bool take_level(struct request *r, const bson_iter_t *it, struct error *e
                    name);
 }
 
-static bool take_time(const bson_iter_t *it, const char *field, uint64_t *out, struct error *err) {
+[[nodiscard]] static bool take_time(const bson_iter_t *it, const char *field, uint64_t *out, struct error *err) {
   if (!BSON_ITER_HOLDS_TIMESTAMP(it)) return wrong_type(err, field, "timestamp");
   *out = iter_timestamp(it);
   return *out || error_set(err, ERR_InvalidOptions, "%s cannot be a null timestamp", bson_iter_key(it));
@@ -113,7 +113,7 @@ bool request_check_concerns(const struct request *r, struct error *err) {
 
 // --- write concern ---
 
-static bool check_w(const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_w(const bson_iter_t *it, struct error *err) {
   bson_iter_t tag;
   if (BSON_ITER_HOLDS_UTF8(it)) return true;
   if (iter_is_number(it)) {
@@ -132,12 +132,12 @@ static bool check_w(const bson_iter_t *it, struct error *err) {
   return any || error_set(err, ERR_FailedToParse, "tagged write concern requires tags");
 }
 
-static bool check_timeout(const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_timeout(const bson_iter_t *it, struct error *err) {
   if (!iter_is_number(it)) return wrong_type(err, "writeConcern.wtimeout", "long");
   return iter_i64(it) <= INT32_MAX || error_set(err, ERR_FailedToParse, "wtimeout must be a 32-bit integer");
 }
 
-static bool take_flag(const bson_iter_t *it, const char *field, bool *flag, struct error *err) {
+[[nodiscard]] static bool take_flag(const bson_iter_t *it, const char *field, bool *flag, struct error *err) {
   if (!BSON_ITER_HOLDS_BOOL(it) && !iter_is_number(it)) return wrong_type(err, field, "bool");
   bson_iter_t copy = *it;
   *flag = value_truthy(bson_iter_value(&copy));

@@ -6,7 +6,7 @@
 
 enum { DB_NAME_MAX = 63, NAMESPACE_MAX = 255 };
 
-static bool invalid_namespace(const char *ns, struct error *err) {
+[[nodiscard]] static bool invalid_namespace(const char *ns, struct error *err) {
   return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified '%s'", ns);
 }
 
@@ -39,12 +39,13 @@ bool request_needs_collection(const struct request *r, struct error *err) {
   return namespace_valid(r->ns, err);
 }
 
-static bool wrong_type(const struct request *r, const char *field, const char *expected, struct error *err) {
+[[nodiscard]] static bool wrong_type(const struct request *r, const char *field, const char *expected,
+                                     struct error *err) {
   return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type, expected type '%s'", r->name, field,
                    expected);
 }
 
-static bool missing(const struct request *r, const char *field, struct error *err) {
+[[nodiscard]] static bool missing(const struct request *r, const char *field, struct error *err) {
   return error_set(err, ERR_IDLFailedToParse, "BSON field '%s.%s' is missing but a required field", r->name, field);
 }
 
@@ -74,8 +75,8 @@ static const struct sequence *find_sequence(const struct request *r, const char 
 }
 
 // Opens an iterator over an array field. Counts its elements, and checks that each is a document.
-static bool array_documents(const struct request *r, const char *field, bson_iter_t *at, struct documents *out,
-                            struct error *err) {
+[[nodiscard]] static bool array_documents(const struct request *r, const char *field, bson_iter_t *at,
+                                          struct documents *out, struct error *err) {
   if (!BSON_ITER_HOLDS_ARRAY(at)) return wrong_type(r, field, "array", err);
   iter_doc(&out->array, at);
   (void)bson_iter_init(&out->it, &out->array);

@@ -5,7 +5,7 @@
 #include "common/service/requests/known_fields.h"
 #include "common/service/requests/request.h"
 
-static bool invalid(struct error *err, const char *why) {
+[[nodiscard]] static bool invalid(struct error *err, const char *why) {
   return error_set(err, ERR_InvalidOptions, "%s", why);
 }
 
@@ -13,13 +13,13 @@ static bool level_allowed(const struct request *r) {
   return r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_MAJORITY || r->read_level == LEVEL_SNAPSHOT;
 }
 
-static bool reject_collection(const struct request *r, struct error *err) {
+[[nodiscard]] static bool reject_collection(const struct request *r, struct error *err) {
   return error_set(err, ERR_OperationNotSupportedInTransaction,
                    "Cannot run command against the '%s' collection in a transaction.", r->ns);
 }
 
 // Users' collections in `admin` are allowed.
-static bool check_place(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_place(const struct request *r, struct error *err) {
   if (!strcmp(r->db, "config") || !strcmp(r->db, "local"))
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Cannot run command against the %s database in a transaction.",
@@ -29,7 +29,7 @@ static bool check_place(const struct request *r, struct error *err) {
   return !reserved || reject_collection(r, err);
 }
 
-static bool check_command(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_command(const struct request *r, struct error *err) {
   const char *name = r->command->name;
   if (!strcmp(name, "count"))
     return error_set(err, ERR_OperationNotSupportedInTransaction,

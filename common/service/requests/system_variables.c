@@ -47,7 +47,8 @@ struct wanted {
 
 // Replaces the expressions by their values. If one of them is wrong, the command reports the error when it is parsed.
 // An evaluation that was interrupted or has reached a limit fails here, because the parser would repeat it in one step.
-static bool append_evaluated(struct operation *op, const bson_t *let, bson_t *command, struct error *err) {
+[[nodiscard]] static bool append_evaluated(struct operation *op, const bson_t *let, bson_t *command,
+                                           struct error *err) {
   const bson_t *values;
   struct error why;
   if (let_evaluate_within(op->arena, let, work_yielding(op), &values, &why))
@@ -59,8 +60,8 @@ static bool append_evaluated(struct operation *op, const bson_t *let, bson_t *co
   return op_check(op, err);
 }
 
-static const bson_t *bound(const struct request *r, const bson_t *command, const struct wanted *wanted,
-                           struct error *err) {
+[[nodiscard]] static const bson_t *bound(const struct request *r, const bson_t *command, const struct wanted *wanted,
+                                         struct error *err) {
   bson_t given = BSON_INITIALIZER;
   bson_iter_t it;
   if (doc_get(command, "let", &it) && !BSON_ITER_HOLDS_NULL(&it) && !doc_doc(command, "let", &given)) return command;

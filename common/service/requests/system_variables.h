@@ -14,6 +14,6 @@
 #include "common/service/requests/command.h"
 
 // May replace r->body, and yields while it evaluates `let`.
-bool system_variables_bind(struct request *r, const struct cluster_clock *clock, struct error *err);
+[[nodiscard]] bool system_variables_bind(struct request *r, const struct cluster_clock *clock, struct error *err);
 
 #endif

@@ -19,12 +19,12 @@ const bson_t *event_filter(const struct stream_spec *spec, struct arena *a, cons
 struct event_images;
 
 // Allocates the result from `a`, which must also hold `spec`. `stages` is the command's pipeline, and it must be valid.
-struct event_images *event_images_new(const struct request *r, struct arena *a, struct dispatcher *d,
-                                      const struct stream_spec *spec, const bson_t *stages,
-                                      const struct match_options *o, struct error *err);
+[[nodiscard]] struct event_images *event_images_new(const struct request *r, struct arena *a, struct dispatcher *d,
+                                                    const struct stream_spec *spec, const bson_t *stages,
+                                                    const struct match_options *o, struct error *err);
 // Replaces *event with the complete event, allocated from `a`, or with NULL if the client's stages reject it. May
 // yield.
-bool event_images_add(struct operation *op, const struct event_images *x, struct arena *a, const bson_t **event,
-                      struct error *err);
+[[nodiscard]] bool event_images_add(struct operation *op, const struct event_images *x, struct arena *a,
+                                    const bson_t **event, struct error *err);
 
 #endif

@@ -84,7 +84,7 @@ static bool was_received(struct stream_output *o, const bson_t *event) {
 
 // Reads the next event that the client has not received yet. Leaves *doc NULL if the source has none, or if a skipped
 // event has ended the stream.
-static bool pull(struct stream_output *o, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool pull(struct stream_output *o, const bson_t **doc, struct error *err) {
   while (!*doc && !o->last) {
     arena_reset(o->row);
     if (!op_yield_if_due(o->op, err) || !o->source.next(o->op, o->source.ctx, doc, err)) return false;
@@ -101,7 +101,7 @@ static bool pull(struct stream_output *o, const bson_t **doc, struct error *err)
   return true;
 }
 
-static bool next_event(void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_event(void *ctx, const bson_t **doc, struct error *err) {
   struct stream_output *o = ctx;
   bson_t id;
   *doc = NULL;
@@ -116,8 +116,8 @@ static bool next_event(void *ctx, const bson_t **doc, struct error *err) {
   return true;
 }
 
-static bool parse_stages(struct stream_output *o, const struct request *r, struct dispatcher *d, const bson_t *stages,
-                         struct error *err) {
+[[nodiscard]] static bool parse_stages(struct stream_output *o, const struct request *r, struct dispatcher *d,
+                                       const bson_t *stages, struct error *err) {
   bson_t let_doc;
   const bson_t *let = doc_doc(r->body, "let", &let_doc) ? doc_copy(o->arena, &let_doc) : NULL;
   const struct collation *collation;
@@ -144,7 +144,7 @@ struct stream_output *stream_output_new(struct request *r, struct arena *a, stru
   return parse_stages(o, r, d, stages, err) ? o : NULL;
 }
 
-static bool keeps_token(const struct stream_output *o, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool keeps_token(const struct stream_output *o, const bson_t *doc, struct error *err) {
   bson_t id;
   if (doc_doc(doc, "_id", &id) && doc_equal_bytes(&id, o->token)) return true;
   bson_t *found = arena_bson(o->row);
@@ -157,7 +157,7 @@ static bool keeps_token(const struct stream_output *o, const bson_t *doc, struct
                    doc_text(o->row, o->token), doc_text(o->row, found));
 }
 
-static bool split(struct stream_output *o, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool split(struct stream_output *o, const bson_t **doc, struct error *err) {
   if (!o->spec->splits)
     return error_set(err, ERR_BSONObjectTooLarge,
                      "BSONObj size: %u (0x%X) is invalid. Size must be between 0 and %d(16MB)", (*doc)->len,

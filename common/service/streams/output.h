@@ -22,17 +22,18 @@ struct stream_output;
 
 // Allocates the result from `a`, which must also hold `spec` and `source`. `stages` is the command's whole pipeline. It
 // runs with the command's `let` and collation.
-struct stream_output *stream_output_new(struct request *r, struct arena *a, struct dispatcher *d,
-                                        const struct stream_spec *spec, const bson_t *stages,
-                                        const struct event_source *source, struct error *err);
+[[nodiscard]] struct stream_output *stream_output_new(struct request *r, struct arena *a, struct dispatcher *d,
+                                                      const struct stream_spec *spec, const bson_t *stages,
+                                                      const struct event_source *source, struct error *err);
 // Sets *doc to the next document, which is valid until the next call. Sets it to NULL if none is available yet, or if
 // the stream has ended.
-bool stream_output_next(struct operation *op, struct stream_output *o, const bson_t **doc, struct error *err);
+[[nodiscard]] bool stream_output_next(struct operation *op, struct stream_output *o, const bson_t **doc,
+                                      struct error *err);
 // Returns true once the stream has produced its invalidate event, because the watched namespace is gone.
 bool stream_output_ended(const struct stream_output *o);
 // Appends postBatchResumeToken, from which a client can resume after `batch`. `batch` must be the latest batch.
 void stream_output_describe(struct stream_output *o, const bson_t *batch, bson_t *cursor);
 // Adds the error label that tells a driver whether it may resume the stream. Returns false.
-bool stream_label_error(struct error *err, struct arena *a);
+[[nodiscard]] bool stream_label_error(struct error *err, struct arena *a);
 
 #endif

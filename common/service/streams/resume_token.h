@@ -38,6 +38,6 @@ int place_compare(const struct stream_place *a, const struct stream_place *b);
 
 const bson_t *place_token(struct arena *a, const struct stream_place *p);
 // Parses a token. Strings are allocated in `a`.
-bool place_of_token(struct arena *a, const bson_t *token, struct stream_place *out, struct error *err);
+[[nodiscard]] bool place_of_token(struct arena *a, const bson_t *token, struct stream_place *out, struct error *err);
 
 #endif

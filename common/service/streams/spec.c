@@ -44,7 +44,7 @@ static const struct field fields[] = {
     {"$_memberAt", BSON_TYPE_TIMESTAMP},
 };
 
-static bool check_field(const bson_iter_t *it, struct error *err) {
+[[nodiscard]] static bool check_field(const bson_iter_t *it, struct error *err) {
   const char *name = bson_iter_key(it);
   size_t i = 0, n = sizeof fields / sizeof *fields;
   while (i < n && strcmp(fields[i].name, name) != 0) i++;
@@ -55,8 +55,8 @@ static bool check_field(const bson_iter_t *it, struct error *err) {
   return true;
 }
 
-static bool images_of(const bson_t *doc, const char *field, const char *off, const char *lookup,
-                      enum stream_images *out, struct error *err) {
+[[nodiscard]] static bool images_of(const bson_t *doc, const char *field, const char *off, const char *lookup,
+                                    enum stream_images *out, struct error *err) {
   const char *text = doc_str(doc, field, off);
   if (strcmp(text, off) == 0)
     *out = IMAGES_OFF;
@@ -72,7 +72,7 @@ static bool images_of(const bson_t *doc, const char *field, const char *off, con
   return true;
 }
 
-static bool start_of(struct arena *a, const bson_t *doc, struct stream_spec *s, struct error *err) {
+[[nodiscard]] static bool start_of(struct arena *a, const bson_t *doc, struct stream_spec *s, struct error *err) {
   enum { BOTH_TOKENS = 50865, SEVERAL_STARTS = 40674, IS_INVALIDATE = ERR_InvalidResumeToken };
   bson_t token;
   bool resumes = doc_has(doc, "resumeAfter"), restarts = doc_has(doc, "startAfter");
@@ -95,8 +95,8 @@ static bool start_of(struct arena *a, const bson_t *doc, struct stream_spec *s, 
 
 // --- what is watched ---
 
-static bool watched_by(const struct request *r, struct arena *a, const bson_t *doc, struct stream_spec *s,
-                       struct error *err) {
+[[nodiscard]] static bool watched_by(const struct request *r, struct arena *a, const bson_t *doc, struct stream_spec *s,
+                                     struct error *err) {
   bool cluster = doc_bool(doc, "allChangesForCluster", false);
   if (cluster) {
     if (strcmp(r->db, "admin") == 0 && !r->coll) return true;
@@ -151,7 +151,7 @@ static bool fills_by_method(const bson_iter_t *stage) {
   return false;
 }
 
-static bool check_stage(const bson_iter_t *stage, bool last, struct error *err) {
+[[nodiscard]] static bool check_stage(const bson_iter_t *stage, bool last, struct error *err) {
   const char *name = bson_iter_key(stage);
   static const char *const allowed[] = {"$match",       "$project",     "$addFields", "$set", "$unset",
                                         "$replaceRoot", "$replaceWith", "$redact",    "$fill"};
@@ -166,7 +166,7 @@ static bool check_stage(const bson_iter_t *stage, bool last, struct error *err) 
          error_set(err, ERR_IllegalOperation, "%s is not permitted in a %s pipeline", name, STAGE);
 }
 
-static bool check_stages(const bson_t *stages, bool *splits, struct error *err) {
+[[nodiscard]] static bool check_stages(const bson_t *stages, bool *splits, struct error *err) {
   bson_iter_t it, stage;
   size_t left = bson_count_keys(stages);
   for (bool more = bson_iter_init(&it, stages) && bson_iter_next(&it); more && bson_iter_next(&it); left--) {
@@ -179,7 +179,7 @@ static bool check_stages(const bson_t *stages, bool *splits, struct error *err) 
 
 // --- the whole request ---
 
-static bool check_request(const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_request(const struct request *r, struct error *err) {
   bson_t hint;
   if (doc_doc(r->body, "hint", &hint) && doc_i64(&hint, "$natural", 1) < 0)
     return error_set(err, ERR_InvalidOptions, "%s cannot read the log backwards", STAGE);

@@ -35,8 +35,8 @@ struct stream_spec {
 // Returns true if an aggregate command's pipeline begins with $changeStream, and sets *argument to that stage's
 // argument.
 bool stream_stage_of(const bson_t *stages, bson_value_t *argument);
-bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages, struct stream_spec *out,
-                       struct error *err);
+[[nodiscard]] bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages, struct stream_spec *out,
+                                     struct error *err);
 // Returns a request for an explained aggregate command, as if the client had sent that command by itself.
 struct request *stream_explained(const struct request *r, const bson_t *command);
 // Builds the argument of $changeStream for one shard. It has the options of `s`, but it starts at `start`.

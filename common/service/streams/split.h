@@ -13,7 +13,8 @@ enum { EVENT_MAX_BYTES = DOC_MAX_BYTES + 15 * 1024 };
 bool event_is_too_large(const bson_t *event);
 // Distributes the event's fields over as many fragments as needed, with the small fields first. Each fragment is {_id,
 // splitEvent: {fragment, of}, ...}. Fails with BSONObjectTooLarge if a single field is too large.
-bool event_split(struct arena *a, const bson_t *event, const bson_t ***fragments, uint32_t *n, struct error *err);
+[[nodiscard]] bool event_split(struct arena *a, const bson_t *event, const bson_t ***fragments, uint32_t *n,
+                               struct error *err);
 
 // A shard sends such an event to a router in slices of its bytes, so that the client's stages see the whole event. A
 // stream that resumes after any slice but the last receives all slices again.

@@ -131,7 +131,7 @@ static void make(struct store *s) {
   db_checkpoint(d);
 }
 
-static bool check_owner(struct store *s, struct error *err) {
+[[nodiscard]] static bool check_owner(struct store *s, struct error *err) {
   int64_t format = db_meta_i64(&s->catalog, "format", STORE_FORMAT);
   if (format > STORE_FORMAT) {
     return error_set(err, ERR_UnsupportedFormat,

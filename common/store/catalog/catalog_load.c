@@ -2,7 +2,7 @@
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 
-static bool damaged(const struct db *d, const char *what, struct error *err) {
+[[nodiscard]] static bool damaged(const struct db *d, const char *what, struct error *err) {
   return error_set(
       err, ERR_UserDataInconsistent,
       "%s: %s: the catalog is damaged: restore the data directory, or empty it and let this member sync from its set",
@@ -13,7 +13,7 @@ static bool view(bson_t *doc, struct key blob) {
   return doc_validate(blob.data, blob.len, NULL) && bson_init_static(doc, blob.data, blob.len);
 }
 
-static bool load_collection(struct store *s, sqlite3_stmt *q, struct error *err) {
+[[nodiscard]] static bool load_collection(struct store *s, sqlite3_stmt *q, struct error *err) {
   struct key uuid = column_key(q, 0);
   bson_t options, shard_key;
   const char *ns = (const char *)sqlite3_column_text(q, 1);
@@ -30,7 +30,7 @@ static struct collection_core *core_at(struct store *s, sqlite3_stmt *q, int col
   return uuid.len == 16 ? map_get(s->by_uuid, uuid.data, 16) : NULL;
 }
 
-static bool load_index(struct store *s, sqlite3_stmt *q, struct error *err) {
+[[nodiscard]] static bool load_index(struct store *s, sqlite3_stmt *q, struct error *err) {
   struct collection_core *c = core_at(s, q, 0);
   bson_t spec;
   if (!c || !view(&spec, column_key(q, 2))) return damaged(&s->catalog, "an index", err);
@@ -38,7 +38,7 @@ static bool load_index(struct store *s, sqlite3_stmt *q, struct error *err) {
   return true;
 }
 
-static bool load_file(struct store *s, sqlite3_stmt *q, struct error *err) {
+[[nodiscard]] static bool load_file(struct store *s, sqlite3_stmt *q, struct error *err) {
   struct collection_core *c = core_at(s, q, 1);
   bson_t definitions;
   if (!c || !view(&definitions, column_key(q, 4))) return damaged(&s->catalog, "a file", err);
@@ -48,7 +48,7 @@ static bool load_file(struct store *s, sqlite3_stmt *q, struct error *err) {
   return file_load(f, &definitions, err);
 }
 
-static bool load_interval(struct store *s, sqlite3_stmt *q, struct error *err) {
+[[nodiscard]] static bool load_interval(struct store *s, sqlite3_stmt *q, struct error *err) {
   struct collection_core *c = core_at(s, q, 0);
   if (!c) return damaged(&s->catalog, "an interval", err);
   intervals_append(&c->intervals, column_key(q, 1), (uint32_t)sqlite3_column_int64(q, 2));
@@ -57,8 +57,9 @@ static bool load_interval(struct store *s, sqlite3_stmt *q, struct error *err) {
 
 // Calls row() for each result of the query. If the catalog cannot be read, it reports a damaged directory instead of
 // ending the process.
-static bool load_rows(struct store *s, const char *sql,
-                      bool (*row)(struct store *s, sqlite3_stmt *q, struct error *err), struct error *err) {
+[[nodiscard]] static bool load_rows(struct store *s, const char *sql,
+                                    bool (*row)(struct store *s, sqlite3_stmt *q, struct error *err),
+                                    struct error *err) {
   sqlite3_stmt *q = NULL;
   bool ok = sqlite3_prepare_v2(s->catalog.sql, sql, -1, &q, NULL) == SQLITE_OK;
   int rc = ok ? sqlite3_step(q) : SQLITE_ERROR;

@@ -7,9 +7,10 @@
 #include "common/store/reads/scan.h"
 
 // Returns whether the collection's kind allows the feature. If it does not, sets MongoDB's error.
-bool collection_allows(const struct collection *c, enum collection_feature feature, struct error *err);
+[[nodiscard]] bool collection_allows(const struct collection *c, enum collection_feature feature, struct error *err);
 // Does the same for the collection or view named `ns`. A namespace that does not exist allows everything.
-bool namespace_allows(struct store *s, const char *ns, enum collection_feature feature, struct error *err);
+[[nodiscard]] bool namespace_allows(struct store *s, const char *ns, enum collection_feature feature,
+                                    struct error *err);
 
 // Returns the collection's default collation, or NULL for the simple collation. It is valid as long as `c` is.
 const struct collation *collection_collation(const struct collection *c);

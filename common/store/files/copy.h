@@ -26,28 +26,29 @@ struct copy_item *store_copy_list(struct store *s, struct arena *a, size_t *n);
 // Copies the committed state of a file to an unnamed temporary file, and returns a descriptor that the caller must
 // close. It needs as much free space as the file's size. Returns -1 on failure, with err->code 0 if the file has been
 // dropped. May yield.
-int store_copy_file(struct operation *op, struct store *s, const char *name, int64_t *bytes, struct error *err);
+[[nodiscard]] int store_copy_file(struct operation *op, struct store *s, const char *name, int64_t *bytes,
+                                  struct error *err);
 
 // --- The receiver's side. The functions that access the disk block, so call them in the thread pool. ---
 char *store_generation_path(const char *dbpath, uint64_t generation); // The caller frees the result.
 // Creates an empty generation, and removes the remains of an earlier attempt.
-bool store_generation_begin(const char *dbpath, uint64_t generation, struct error *err);
+[[nodiscard]] bool store_generation_begin(const char *dbpath, uint64_t generation, struct error *err);
 // Checks that a name from the source's list is a valid name of a store file, and creates its directory.
-bool store_generation_admit(const char *dbpath, uint64_t generation, const char *name, struct error *err);
+[[nodiscard]] bool store_generation_admit(const char *dbpath, uint64_t generation, const char *name, struct error *err);
 // Completes a generation after all files have arrived. It records that the generation has all entries up to `snapshot`
 // and belongs to `member` (store_member()), and it syncs all files.
-bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, uint64_t member,
-                             struct error *err);
+[[nodiscard]] bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, uint64_t member,
+                                           struct error *err);
 // Removes all generations except this one.
 void store_generation_keep(const char *dbpath, uint64_t generation);
 
 // Checks that a finished generation can be opened as a store of the same role. Runs in the event loop, and does not
 // yield.
-bool store_generation_check(struct store *s, uint64_t generation, struct error *err);
+[[nodiscard]] bool store_generation_check(struct store *s, uint64_t generation, struct error *err);
 // Switches the store to a finished generation, as if by store_open(). The collections that readers hold are marked as
 // dropped, and every scan fails with QueryPlanKilled. It yields only to wait for maintenance, before it changes
 // anything, and it fails if it is killed during that wait. The generation must have been checked, because a failure to
 // open it ends the process.
-bool store_switch(struct operation *op, struct store *s, uint64_t generation, struct error *err);
+[[nodiscard]] bool store_switch(struct operation *op, struct store *s, uint64_t generation, struct error *err);
 
 #endif

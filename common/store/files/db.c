@@ -205,7 +205,7 @@ static void drop_connection(struct db *d) {
   end_transaction(d);
 }
 
-static bool open_failed(struct db *d, struct error *err) {
+[[nodiscard]] static bool open_failed(struct db *d, struct error *err) {
   int code = d->sql ? sqlite3_errcode(d->sql) : SQLITE_NOMEM;
   error_set(err, code == SQLITE_CORRUPT || code == SQLITE_NOTADB ? ERR_UserDataInconsistent : ERR_InvalidPath,
             "%s: %s; %s", d->path, d->sql ? sqlite3_errmsg(d->sql) : "no memory", db_advice(code));

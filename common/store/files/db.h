@@ -133,7 +133,7 @@ struct db {
 
 // Opens the database. With `create`, it creates the file and its meta table if necessary. On failure, it also sets
 // `missing` if the file does not exist, or if it has no meta table because a crash has interrupted its creation.
-bool db_open(struct db *d, bool create, struct error *err);
+[[nodiscard]] bool db_open(struct db *d, bool create, struct error *err);
 // Opens a new database in memory and reserves the descriptors for its file. The caller must call db_write() next. The
 // first commit creates the file and replaces the connection, so only the owner may hold statements at that time.
 // Returns false if the process has too few descriptors.

@@ -103,7 +103,7 @@ static bool is_newer_than_snapshot(const struct store *s, uint64_t created) {
 
 // Handles a database that the catalog lists but that could not be opened. Returns true if the replay will create it
 // again.
-static bool can_be_made_anew(struct store *s, struct db *d, uint64_t created, struct error *err) {
+[[nodiscard]] static bool can_be_made_anew(struct store *s, struct db *d, uint64_t created, struct error *err) {
   if (!is_newer_than_snapshot(s, created)) {
     if (d->missing) {
       error_set(
@@ -125,7 +125,7 @@ static void note_applied(struct store *s, const struct db *d) {
   if (db_newest_entry(d) > s->replay_target) s->replay_target = db_newest_entry(d);
 }
 
-static bool load_range(struct store_file *f, struct error *err) {
+[[nodiscard]] static bool load_range(struct store_file *f, struct error *err) {
   struct db *d = &f->own_db;
   if (!db_open(d, false, err)) return can_be_made_anew(f->store, d, f->created, err);
   d->applied = 0;
@@ -168,7 +168,7 @@ bool file_load(struct store_file *f, const bson_t *definitions, struct error *er
   return true;
 }
 
-static bool open_db(struct store *s, struct db *d, bool create, struct ids *ids, struct error *err) {
+[[nodiscard]] static bool open_db(struct store *s, struct db *d, bool create, struct ids *ids, struct error *err) {
   do {
     if (ids ? ids_open(ids, create, err) : db_open(d, create, err)) return true;
   } while (store_free_descriptors(s));
@@ -191,7 +191,7 @@ static bool cannot_open(struct store *s, struct db *d, bool applying, const stru
 // transaction in the WAL. The replay writes the same pages again, and if that completes the torn transaction, the ones
 // behind it become valid again when SQLite next reads the WAL, which it does on opening the file. They are the effects
 // of entries that the log has, so the file is simply at a later index.
-static bool follow_wal(struct store_file *f, struct error *err) {
+[[nodiscard]] static bool follow_wal(struct store_file *f, struct error *err) {
   if (!db_follow_position(f->table.db)) return true;
   if (!table_load(&f->table, err)) return false;
   pending_rows_restore(&f->table);

@@ -125,7 +125,7 @@ bool store_generation_admit(const char *dbpath, uint64_t generation, const char 
 // --- completing ---
 
 // Makes the copy of another member's catalog this member's own (pairing.h).
-static bool adopt_catalog(const char *path, uint64_t snapshot, uint64_t member, struct error *err) {
+[[nodiscard]] static bool adopt_catalog(const char *path, uint64_t snapshot, uint64_t member, struct error *err) {
   sqlite3 *sql = NULL;
   char text[320];
   (void)snprintf(

@@ -15,7 +15,7 @@ struct manifest_row {
   uint64_t applied, identity;
 };
 
-static bool refuse(const char *path, const char *problem, struct error *err) {
+[[nodiscard]] static bool refuse(const char *path, const char *problem, struct error *err) {
   return error_set(err, ERR_UserDataInconsistent,
                    "%s: %s. The files of the data directory do not belong together: restore the whole data directory "
                    "from one backup, or empty it and let this member sync from its set",
@@ -44,7 +44,7 @@ bool pairing_check_directory(const struct store *s, bool empty, struct error *er
 }
 
 // Checks that the log has every entry that it had when the file was last written.
-static bool check_log_reaches(const struct store *s, struct db *d, struct error *err) {
+[[nodiscard]] static bool check_log_reaches(const struct store *s, struct db *d, struct error *err) {
   const struct log_summary *log = s->pairing.log;
   if (!log) return true;
   if (!log->last && d->committed)

@@ -47,11 +47,11 @@ struct pairing {
 
 // The three checks fail with UserDataInconsistent and a message that says how to recover.
 // Checks the directory before any file is opened. `empty`: the generation has no data files.
-bool pairing_check_directory(const struct store *s, bool empty, struct error *err);
+[[nodiscard]] bool pairing_check_directory(const struct store *s, bool empty, struct error *err);
 // Checks the open catalog against the log, reads the manifest, and raises an older catalog to STORE_FORMAT.
-bool pairing_check_catalog(struct store *s, struct error *err);
+[[nodiscard]] bool pairing_check_catalog(struct store *s, struct error *err);
 // Checks a file that was just opened, before anything writes to it. Does nothing after the store is loaded.
-bool pairing_check_file(const struct store *s, struct db *d, struct error *err);
+[[nodiscard]] bool pairing_check_file(const struct store *s, struct db *d, struct error *err);
 void pairing_end_load(struct store *s);
 
 // Writes the identity and the log's index into a transaction that is about to commit.

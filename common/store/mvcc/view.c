@@ -23,7 +23,7 @@ static void free_view(void *arg) {
   map_free(v->collections, NULL);
 }
 
-static bool too_old(struct error *err) {
+[[nodiscard]] static bool too_old(struct error *err) {
   return error_set(err, ERR_SnapshotTooOld, "Read timestamp is older than the oldest available timestamp.");
 }
 

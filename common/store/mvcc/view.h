@@ -16,10 +16,10 @@ struct view;
 
 // Begins a view of the changes up to `time`. If `time` is 0, the view contains all applied changes, and also the
 // currently prepared transactions once they commit. The view and its versions live in `a`. Fails with SnapshotTooOld.
-struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
+[[nodiscard]] struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
 // Works like view_begin(), but for a view that is never written to. Such views share their versions
 // (shared_versions.h), so their cost depends neither on their age nor on their number.
-struct view *view_begin_read_only(struct arena *a, struct store *s, uint64_t time, struct error *err);
+[[nodiscard]] struct view *view_begin_read_only(struct arena *a, struct store *s, uint64_t time, struct error *err);
 void view_end(struct view *v);            // Freeing the view's arena also ends it.
 void view_of_transaction(struct view *v); // Marks the view as a transaction's. See view_covers().
 // Sets the pause (common/base/breath.h) of the steps that compute the index keys of the view's own documents.
@@ -30,13 +30,13 @@ uint64_t view_time(const struct view *v);
 // current collection with that name, or NULL. Fails with SnapshotTooOld if the old versions have been discarded. Fails
 // with SnapshotUnavailable if another collection had the name, or if a range has arrived since the view's time. In the
 // latter case a transaction gets MigrationConflict.
-bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err);
+[[nodiscard]] bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err);
 // Like view_covers(), but for a reader that omits the ranges that the shard did not own at the view's time. It accepts
 // ranges that have arrived since then.
-bool view_covers_owned(struct view *v, const char *ns, const struct collection *c, struct error *err);
+[[nodiscard]] bool view_covers_owned(struct view *v, const char *ns, const struct collection *c, struct error *err);
 // Checks only that the old versions of `c`, which may be NULL, are still available. Fails with SnapshotTooOld. A reader
 // must call it after a yield and before it finds a single document, because those functions cannot report an error.
-bool view_has_history(struct view *v, const struct collection *c, struct error *err);
+[[nodiscard]] bool view_has_history(struct view *v, const struct collection *c, struct error *err);
 
 // Returns whether the collection was created after the view's time.
 bool view_predates(const struct view *v, const struct collection *c);
@@ -49,7 +49,7 @@ bool view_predates_definition(const struct view *v, const struct collection *c);
 struct view_scan;
 struct view_scan *view_scan_open(struct arena *a, struct view *v, struct collection *c, const struct scan_spec *spec);
 // Returns a sifted row with the record id 0 if it has skipped many rows, or if it cannot advance before view_work() has run.
-bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err);
+[[nodiscard]] bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err);
 const bson_t *view_scan_document(struct view_scan *s, const struct scan_row *row);
 void view_scan_save(struct view_scan *s);
 void view_scan_close(struct view_scan *s);
@@ -68,7 +68,7 @@ bool view_has_rows(struct view *v, const struct collection *c, const struct inde
 // Adds the rows that a scan or view_has_rows() is waiting for, if there are any. They may be many, or their index may have a
 // slow partial filter (common/query/index/regex_filter.h). If they exceed history_index_limit(), the oldest views lose
 // their history. May yield through `b`, and fails with its error.
-bool view_work(struct view *v, struct budget *b, struct error *err);
+[[nodiscard]] bool view_work(struct view *v, struct budget *b, struct error *err);
 bool view_has_work(const struct view *v);
 // Returns true if the index is multikey, or if a version in the view may make it so. If view_has_work() is true afterwards,
 // this function and the next one have assumed the worst.

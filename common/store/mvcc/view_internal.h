@@ -100,6 +100,6 @@ const struct ordered_row *view_row_find(const struct view *v, struct view_index 
 // Returns the view's version of the row's document if that version has the row's key, and NULL otherwise.
 const struct version *view_row_version(const struct view *v, struct view_index *x, const struct ordered_row *row);
 // Returns true, and sets SnapshotTooOld, if the view has lost its history.
-bool view_lost(struct view *v, struct error *err);
+[[nodiscard]] bool view_lost(struct view *v, struct error *err);
 
 #endif

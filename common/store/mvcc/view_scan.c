@@ -146,7 +146,7 @@ static void find_version_after(struct view_scan *s, struct view_index *x, struct
 }
 
 // Makes s->next valid again if the versions have changed since the last row.
-static bool follow_versions(struct view_scan *s, struct view_index *x, struct error *err) {
+[[nodiscard]] static bool follow_versions(struct view_scan *s, struct view_index *x, struct error *err) {
   if (s->stamp == x->part->stamp && s->shown == s->view->shown) return true;
   if (x->failed_until > s->view->shown)
     return error_set(err, ERR_SnapshotUnavailable,
@@ -163,7 +163,7 @@ static bool follow_versions(struct view_scan *s, struct view_index *x, struct er
 // --- merging the two streams ---
 
 // Reads the next row of the files, unless one is waiting.
-static bool peek(struct view_scan *s, struct error *err) {
+[[nodiscard]] static bool peek(struct view_scan *s, struct error *err) {
   if (s->peeked || s->ended) return true;
   if (!scan_next(s->scan, &s->row, err)) {
     s->ended = true;

@@ -109,7 +109,7 @@ static inline bool pins_too_many(const struct scan *s) {
   return s->store->n_open > s->store->most_open;
 }
 
-static enum step fill_heap(struct scan *s, struct error *err) {
+[[nodiscard]] static enum step fill_heap(struct scan *s, struct error *err) {
   s->n_heap = 0;
   for (struct source *x = s->sources; x < s->sources + s->n_sources; x++) {
     enum step got = x->parked ? STEP_ROW : source_next(x, err);
@@ -123,7 +123,7 @@ static enum step fill_heap(struct scan *s, struct error *err) {
   return s->n_heap ? STEP_ROW : STEP_END;
 }
 
-static inline enum step advance_first(struct scan *s, struct error *err) {
+[[nodiscard]] static inline enum step advance_first(struct scan *s, struct error *err) {
   struct source *x = s->heap[0];
   enum step got = source_next(x, err);
   if (got == STEP_KILLED) return got;
@@ -133,7 +133,7 @@ static inline enum step advance_first(struct scan *s, struct error *err) {
   return got;
 }
 
-static enum step next_merged(struct scan *s, struct source **from, struct error *err) {
+[[nodiscard]] static enum step next_merged(struct scan *s, struct source **from, struct error *err) {
   enum step got = !s->heap_ready ? fill_heap(s, err) : s->n_heap ? advance_first(s, err) : STEP_END;
   while (got != STEP_KILLED && s->n_heap && s->heap[0]->parked) got = advance_first(s, err);
   if (got == STEP_KILLED) return got;
@@ -142,7 +142,7 @@ static enum step next_merged(struct scan *s, struct source **from, struct error 
   return STEP_ROW;
 }
 
-static enum step next_in_turn(struct scan *s, struct source **from, struct error *err) {
+[[nodiscard]] static enum step next_in_turn(struct scan *s, struct source **from, struct error *err) {
   for (; s->at < s->n_sources; s->at++) {
     enum step got = source_next(&s->sources[s->at], err);
     *from = &s->sources[s->at];
@@ -267,7 +267,7 @@ static bool has_row(const struct scan *s, const struct source *from, int64_t rid
   return store_find_rid(s->collection, NULL, file_now(from->file)->table.file, rid, NULL);
 }
 
-static bool position_lost(const struct source *from, struct error *err) {
+[[nodiscard]] static bool position_lost(const struct source *from, struct error *err) {
   return error_set(err, ERR_CappedPositionLost,
                    "CollectionScan died due to position in capped collection being deleted. Last seen record id: "
                    "RecordId(%lld)",

@@ -48,7 +48,7 @@ struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_
 // Advances to the next row. Returns false with err->code 0 at the end. Fails with QueryPlanKilled (175) if the
 // collection, the index or a needed file has been dropped. Unless every_key is set, a multikey index returns a document
 // once per file.
-bool scan_next(struct scan *s, struct scan_row *row, struct error *err);
+[[nodiscard]] bool scan_next(struct scan *s, struct scan_row *row, struct error *err);
 // Returns the row's document, which is valid until the next call. Returns NULL if the document has been deleted since
 // the row was read, which can happen in index scans and after a merge.
 const bson_t *scan_document(struct scan *s, const struct scan_row *row);

@@ -6,10 +6,10 @@
 
 // Lets a saved forward scan in insertion order return the documents that were inserted after its last row. Fails with
 // CappedPositionLost if that row's document has been deleted.
-bool scan_tail(struct scan *s, struct error *err);
+[[nodiscard]] bool scan_tail(struct scan *s, struct error *err);
 
 // Checks a saved scan of a capped collection in insertion order. Fails with CappedPositionLost if the last document
 // that it returned is gone.
-bool scan_keeps_position(const struct scan *s, struct error *err);
+[[nodiscard]] bool scan_keeps_position(const struct scan *s, struct error *err);
 
 #endif

@@ -34,7 +34,7 @@ static void give_back(struct source *s) {
   s->pinned = NULL;
 }
 
-static bool killed(struct error *err, const struct scan *s, const char *what) {
+[[nodiscard]] static bool killed(struct error *err, const struct scan *s, const char *what) {
   return error_set(err, ERR_QueryPlanKilled, "%s of %s went away while it was read", what, s->collection->ns);
 }
 
@@ -90,7 +90,7 @@ static enum step seek_ids(struct source *s) {
   return STEP_ROW;
 }
 
-static enum step seek(struct source *s, struct error *err) {
+[[nodiscard]] static enum step seek(struct source *s, struct error *err) {
   struct scan *scan = s->scan;
   if (!s->placed) scan->seeks++;
   s->parked = false;

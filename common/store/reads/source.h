@@ -71,7 +71,7 @@ struct scan {
 
 enum step { STEP_ROW, STEP_END, STEP_KILLED };
 
-enum step source_next(struct source *s, struct error *err);
+[[nodiscard]] enum step source_next(struct source *s, struct error *err);
 // Saves the position after the current row, or before it if `pending` is set.
 void source_save(struct source *s, bool pending);
 // Lets the file be closed while the source waits in the heap of an ordered scan. `key` and `rid` remain as a lower bound

@@ -23,7 +23,7 @@ struct ids {
 };
 
 void ids_init(struct ids *i, char *path); // Takes ownership of `path`.
-bool ids_open(struct ids *i, bool create, struct error *err);
+[[nodiscard]] bool ids_open(struct ids *i, bool create, struct error *err);
 
 // These require a write transaction. Adding an existing row or erasing a missing one has no effect.
 void ids_put(struct ids *i, struct key key, uint32_t file, int64_t rid);

@@ -18,9 +18,9 @@ void file_renew_indexes(struct store_file *f);
 void file_admit_duplicates(struct store_file *f);
 
 // Fails with DuplicateKey if a rebuild found duplicates in a unique index, and some of them are still there.
-bool index_check_rebuilt(const struct collection *c, const struct index *index, struct error *err);
+[[nodiscard]] bool index_check_rebuilt(const struct collection *c, const struct index *index, struct error *err);
 // Checks every index of a collection. A collection that fails must not migrate: the recipient would take a duplicate
 // for an outdated copy and drop it.
-bool collection_check_rebuilt(const struct collection *c, struct error *err);
+[[nodiscard]] bool collection_check_rebuilt(const struct collection *c, struct error *err);
 
 #endif

@@ -85,8 +85,9 @@ void table_definitions(bson_t *out, const uint8_t uuid[16], bool own_id, const b
 
 void table_define(struct table *t, const bson_t *definitions); // Sets the definitions in memory only.
 void table_create(struct table *t, const bson_t *definitions);
-bool table_load(struct table *t, struct error *err); // Loads the state from `meta`. Fails if it is damaged.
-void table_save(struct table *t);                    // Writes the state if it has changed.
+[[nodiscard]] bool table_load(struct table *t,
+                              struct error *err); // Loads the state from `meta`. Fails if it is damaged.
+void table_save(struct table *t);                 // Writes the state if it has changed.
 void table_drop(struct table *t);
 void table_finalize(struct table *t); // Finalizes the statements before the database is closed.
 void table_free(struct table *t);     // Frees the table's memory, but not the struct.

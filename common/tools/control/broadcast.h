@@ -12,9 +12,9 @@ struct broadcast_result {
 
 // Sends an idempotent command to the daemons in parallel. If it `repairs`, the paused daemons receive it later. Fails if
 // it reaches no daemon, or if one that serves clients allows no faults. Sets *out even then. May yield.
-bool broadcast_fault(struct operation *op, const struct daemon_list *to, const bson_t *command, bool repairs,
-                     struct broadcast_result *out, struct error *err);
+[[nodiscard]] bool broadcast_fault(struct operation *op, const struct daemon_list *to, const bson_t *command,
+                                   bool repairs, struct broadcast_result *out, struct error *err);
 // Adds to an error that the command has already changed these daemons, if there are any. Returns false.
-bool fault_fail_partly(struct arena *a, const struct daemon_list *changed, struct error *err);
+[[nodiscard]] bool fault_fail_partly(struct arena *a, const struct daemon_list *changed, struct error *err);
 
 #endif

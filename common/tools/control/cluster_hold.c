@@ -79,8 +79,8 @@ static bool is_primary_without_faults(const struct holder *m) {
 
 // Fails if all members are down, or if a primary allows no faults. An external primary prevents only a new hold, so
 // that the other members can always be released.
-static bool send_action(struct operation *op, struct holder *to, size_t n, const char *action,
-                        const struct hold_step *step, struct error *err) {
+[[nodiscard]] static bool send_action(struct operation *op, struct holder *to, size_t n, const char *action,
+                                      const struct hold_step *step, struct error *err) {
   bson_t *command = doc_of_str(op->arena, "_shardletHold", action);
   if (step) BCON_APPEND(command, "operation", BCON_UTF8(step->operation), "step", BCON_UTF8(step->name));
   if (n) op_parallel(op, n, call_holder, &(struct broadcast){op->arena, to, command});
@@ -95,7 +95,7 @@ static bool send_action(struct operation *op, struct holder *to, size_t n, const
 }
 
 // Reads the state from all members. Once one member has caught an operation, the others stop waiting for one.
-static bool read_state(struct operation *op, struct cluster_hold *h, struct error *err) {
+[[nodiscard]] static bool read_state(struct operation *op, struct cluster_hold *h, struct error *err) {
   struct error ignored;
   if (!send_action(op, h->holders, h->n, "status", NULL, err)) return false;
   h->state = HOLD_NONE;
@@ -111,7 +111,8 @@ static bool read_state(struct operation *op, struct cluster_hold *h, struct erro
   return true;
 }
 
-static bool begin(struct operation *op, const struct roster *r, struct cluster_hold *h, struct error *err) {
+[[nodiscard]] static bool begin(struct operation *op, const struct roster *r, struct cluster_hold *h,
+                                struct error *err) {
   *h = (struct cluster_hold){.holders = arena_zalloc(op->arena, (r->all.n + 1) * sizeof *h->holders)};
   for (size_t i = 0; i < r->all.n; i++) {
     struct roster_daemon *d = r->all.items[i];
@@ -123,7 +124,7 @@ static bool begin(struct operation *op, const struct roster *r, struct cluster_h
   return read_state(op, h, err);
 }
 
-static bool poll_once(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool poll_once(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct cluster_hold *h = ctx;
   if (!read_state(op, h, err)) return false;
   *more = h->state == HOLD_WAITING || h->state == HOLD_ADVANCING;
@@ -132,7 +133,7 @@ static bool poll_once(struct operation *op, void *ctx, bool *more, struct error 
 
 // Waits until an operation is held or has finished, or until the hold is released. The replies of a poll are freed with
 // its arena, so the state is read once more afterwards.
-static bool await_stop(struct operation *op, struct cluster_hold *h, struct error *err) {
+[[nodiscard]] static bool await_stop(struct operation *op, struct cluster_hold *h, struct error *err) {
   return op_in_batches(op, poll_once, h, err) && read_state(op, h, err);
 }
 
@@ -165,8 +166,8 @@ static const char *append_state(struct arena *a, const struct cluster_hold *h, b
   return text;
 }
 
-static bool report_stop(struct operation *op, const struct controller *c, struct cluster_hold *h, bson_t *reply,
-                        struct error *err) {
+[[nodiscard]] static bool report_stop(struct operation *op, const struct controller *c, struct cluster_hold *h,
+                                      bson_t *reply, struct error *err) {
   if (!await_stop(op, h, err)) return false;
   const char *text = append_state(op->arena, h, reply);
   if (h->state == HOLD_HELD) controller_announce(c, "held", h->at->daemon, text);
@@ -189,8 +190,8 @@ void cluster_hold_follow(struct operation *op, const struct controller *c) {
 }
 
 // Secondaries get the hold too, so that it survives a failover that happens before the operation starts.
-static bool set_hold(struct operation *op, struct cluster_hold *h, const char *operation, const char *name,
-                     struct error *err) {
+[[nodiscard]] static bool set_hold(struct operation *op, struct cluster_hold *h, const char *operation,
+                                   const char *name, struct error *err) {
   const struct hold_step *step = hold_step_find(op->arena, operation, name, err);
   if (!step) return false;
   if (h->state >= HOLD_ADVANCING)
@@ -230,7 +231,8 @@ bool request_hold(struct operation *op, const struct controller *c, const bson_t
 }
 
 // A release may repeat the fields of its hold. It must not end another hold.
-static bool check_named_hold(struct arena *a, const struct cluster_hold *h, const bson_t *request, struct error *err) {
+[[nodiscard]] static bool check_named_hold(struct arena *a, const struct cluster_hold *h, const bson_t *request,
+                                           struct error *err) {
   const char *operation = doc_str(request, "what", ""), *name = doc_str(request, "step", "");
   const struct hold_step *step = *name ? hold_step_find(a, operation, name, err) : NULL;
   if (*name && !step) return false;

@@ -66,9 +66,9 @@ static const char *clients_text(struct arena *a, const struct daemon_list *daemo
 }
 
 // Sends a client cut or its repair to the daemons. Sets *result even if it fails.
-static bool send_client_cut(struct operation *op, const struct change *x, const struct daemon_list *to,
-                            const char *from, const bson_t *request, bool cut, struct broadcast_result *result,
-                            struct error *err) {
+[[nodiscard]] static bool send_client_cut(struct operation *op, const struct change *x, const struct daemon_list *to,
+                                          const char *from, const bson_t *request, bool cut,
+                                          struct broadcast_result *result, struct error *err) {
   bson_t *command = ARENA_BCON(op->arena, "_shardletCutClients", BCON_UTF8(from), "cut", BCON_BOOL(cut), "close",
                                BCON_BOOL(doc_bool(request, "close", false)), "forMs", BCON_INT64(x->for_ms));
   bool ok = broadcast_fault(op, to, command, !cut, result, err);
@@ -93,8 +93,8 @@ static const char *router_remark(const struct roster *r, const struct daemon_lis
 }
 
 // Changes the cuts from all clients that `from` lists, and adds their descriptions to *text.
-static bool change_clients(struct operation *op, struct change *x, const struct daemon_list *near,
-                           const bson_t *request, bool cut, const char **text, struct error *err) {
+[[nodiscard]] static bool change_clients(struct operation *op, struct change *x, const struct daemon_list *near,
+                                         const bson_t *request, bool cut, const char **text, struct error *err) {
   struct arena *a = op->arena;
   const char *from, *remark = NULL;
   struct broadcast_result result;
@@ -115,8 +115,9 @@ static bool change_clients(struct operation *op, struct change *x, const struct 
 // --- single links ---
 
 // Changes the links between a daemon and its peers. Sets *line to a description, or to NULL if no link has changed.
-static bool change_links(struct operation *op, struct change *x, struct roster_daemon *d,
-                         const struct daemon_list *peers, bool cut, const char **line, struct error *err) {
+[[nodiscard]] static bool change_links(struct operation *op, struct change *x, struct roster_daemon *d,
+                                       const struct daemon_list *peers, bool cut, const char **line,
+                                       struct error *err) {
   const struct controller *c = x->controller;
   struct arena *a = op->arena;
   struct daemon_list changed = {0};
@@ -148,7 +149,8 @@ static const char *with_remaining_cuts(const struct roster *r, const char *text)
 }
 
 // Adds the daemons that one element of `from` names.
-static bool select_peers(const struct roster *r, const char *from, struct daemon_list *far, struct error *err) {
+[[nodiscard]] static bool select_peers(const struct roster *r, const char *from, struct daemon_list *far,
+                                       struct error *err) {
   struct daemon_list found;
   if (!target_select(r, from, &found, err)) {
     if (target_set_of_role(r->arena, from)) return false;
@@ -160,8 +162,8 @@ static bool select_peers(const struct roster *r, const char *from, struct daemon
 }
 
 // Changes the links to all daemons that `from` lists. Sets *text to a description if a link has changed.
-static bool change_peers(struct operation *op, struct change *x, const struct daemon_list *near, const bson_t *request,
-                         bool cut, const char **text, struct error *err) {
+[[nodiscard]] static bool change_peers(struct operation *op, struct change *x, const struct daemon_list *near,
+                                       const bson_t *request, bool cut, const char **text, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
   const struct roster *r = x->controller->roster;
   const char *what = doc_str(request, "what", NULL), *from, *line;
@@ -188,8 +190,8 @@ static bool change_peers(struct operation *op, struct change *x, const struct da
 }
 
 // Runs a request that has `from`. If nothing changes, its two steps leave the reason in `err`.
-static bool change_partition(struct operation *op, struct change *x, const bson_t *request, bool cut, bson_t *reply,
-                             struct error *err) {
+[[nodiscard]] static bool change_partition(struct operation *op, struct change *x, const bson_t *request, bool cut,
+                                           bson_t *reply, struct error *err) {
   const char *what = doc_str(request, "what", NULL), *text = NULL;
   struct daemon_list near;
   if (!target_select(x->controller->roster, what, &near, err) || !change_peers(op, x, &near, request, cut, &text, err))
@@ -201,7 +203,8 @@ static bool change_partition(struct operation *op, struct change *x, const bson_
 
 // --- whole daemons ---
 
-static bool isolate(struct operation *op, struct change *x, struct roster_daemon *d, bool isolated, struct error *err) {
+[[nodiscard]] static bool isolate(struct operation *op, struct change *x, struct roster_daemon *d, bool isolated,
+                                  struct error *err) {
   if (!x->controller->isolate(op, d, isolated, x->for_ms, err)) return false;
   const char *effect =
       isolated ? "is cut off the network. It keeps running, but cannot communicate" : "is on the network again";
@@ -256,7 +259,7 @@ static void sort_by_cuts(const struct roster *r, struct daemon_list *list) {
   for (size_t i = 0; i < list->n; i++) list->items[i] = all[i].daemon;
 }
 
-static bool fail_not_cut(struct arena *a, const struct daemon_list *asked, struct error *err) {
+[[nodiscard]] static bool fail_not_cut(struct arena *a, const struct daemon_list *asked, struct error *err) {
   for (size_t i = 0; i < asked->n; i++) {
     const struct roster_daemon *d = asked->items[i];
     if (!d->responds && !d->retired)
@@ -268,8 +271,8 @@ static bool fail_not_cut(struct arena *a, const struct daemon_list *asked, struc
 }
 
 // Repairs the links and the isolation of the daemons. Sets *text to a description, or to NULL if nothing has changed.
-static bool join_daemons(struct operation *op, struct change *x, const struct daemon_list *asked, const char **text,
-                         struct error *err) {
+[[nodiscard]] static bool join_daemons(struct operation *op, struct change *x, const struct daemon_list *asked,
+                                       const char **text, struct error *err) {
   struct arena *a = op->arena;
   const struct roster *r = x->controller->roster;
   const char *line;

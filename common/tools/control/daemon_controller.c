@@ -19,7 +19,8 @@ enum { CALL_MS = 10000, POLL_MS = 20 };
 
 // --- cuts ---
 
-static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err) {
+[[nodiscard]] static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms,
+                                  struct error *err) {
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s", d->name, d->state);
   bson_t *command =
       ARENA_BCON(op->arena, "_shardletNetwork", BCON_UTF8(isolated ? "cut" : "join"), "forMs", BCON_INT64(for_ms));
@@ -30,8 +31,8 @@ static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated
 }
 
 // An end that does not respond learns of the change from the other end (cut_state.h).
-static bool set_link_end(struct operation *op, struct roster_daemon *d, const struct roster_daemon *peer,
-                         struct link_state state, struct error *err) {
+[[nodiscard]] static bool set_link_end(struct operation *op, struct roster_daemon *d, const struct roster_daemon *peer,
+                                       struct link_state state, struct error *err) {
   struct discovered *found = d->source;
   struct link_end near = {d->id, d->is_router}, far = {peer->id, peer->is_router};
   if (!d->responds) return true;
@@ -46,8 +47,8 @@ static int64_t next_link_version(const struct roster_daemon *d) {
   return doc_i64(d->faults, "linkVersion", 0) + 1;
 }
 
-static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, int64_t for_ms,
-                     struct error *err) {
+[[nodiscard]] static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut,
+                                   int64_t for_ms, struct error *err) {
   if (!a->responds && !b->responds)
     return error_set(err, ERR_HostUnreachable, "Neither %s nor %s responds.", a->name, b->name);
   // The clock supersedes the version of an end that does not respond.
@@ -129,8 +130,8 @@ bool daemon_controller_run(struct operation *op, const struct discovery_seeds *s
 }
 
 // Ends the stalls. Only the user can resume a paused daemon.
-static bool request_continue(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
-                             struct error *err) {
+[[nodiscard]] static bool request_continue(struct operation *op, const struct controller *c, const bson_t *request,
+                                           bson_t *reply, struct error *err) {
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   if (!target_select(c->roster, what, &asked, err)) return false;
@@ -145,7 +146,7 @@ static bool request_continue(struct operation *op, const struct controller *c, c
   return BSON_APPEND_UTF8(reply, "text", text);
 }
 
-static bool fail_faults_off(struct arena *a, struct error *err) {
+[[nodiscard]] static bool fail_faults_off(struct arena *a, struct error *err) {
   if (!runs_in_pod()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   const char *namespace_option = kubectl_command(a) + strlen("kubectl");
   return error_set(err, ERR_IllegalOperation,

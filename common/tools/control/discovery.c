@@ -50,8 +50,8 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
 
 // --- one daemon ---
 
-static bool call_daemon(struct operation *op, void *daemon, const char *id, bool is_router,
-                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_daemon(struct operation *op, void *daemon, const char *id, bool is_router,
+                                      const struct remote_command *command, const bson_t **reply, struct error *err) {
   return daemon_call(op, daemon, command->body, command->timeout_ms, reply, err);
 }
 

@@ -24,10 +24,11 @@ struct discovered {
 };
 
 // Returns a roster in op's arena. Returns NULL only if the operation has ended.
-struct roster *discover_cluster(struct operation *op, const struct discovery_seeds *seeds, struct error *err);
+[[nodiscard]] struct roster *discover_cluster(struct operation *op, const struct discovery_seeds *seeds,
+                                              struct error *err);
 // Does the same, but visits only one shard if the target is one of seeds->shards or a role in it. That list is required.
-struct roster *discover_for_target(struct operation *op, const struct discovery_seeds *seeds, const char *target,
-                                   struct error *err);
+[[nodiscard]] struct roster *discover_for_target(struct operation *op, const struct discovery_seeds *seeds,
+                                                 const char *target, struct error *err);
 // Remembers a daemon while it is cut off, so that later rosters have it even if it leaves the cluster. Does not yield.
 void discovery_note_cut(const struct roster_daemon *d, bool isolated);
 // Updates the states of the members of a set that have responded so far.

@@ -33,7 +33,7 @@ static void signal_this_process(int signal) {
 }
 
 // The launcher keeps the cuts of its cluster, so it must be the controller.
-static bool forward_to_launcher(struct request *r, bson_t *request, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool forward_to_launcher(struct request *r, bson_t *request, bson_t *reply, struct error *err) {
   if (!faults_are_allowed())
     return error_set(err, ERR_IllegalOperation,
                      "Faults are turned off for clients, because the cluster was started with enableTestCommands=0. "

@@ -124,7 +124,7 @@ static bool read_field(const struct reader *r, bson_iter_t *it) {
 
 // --- combinations ---
 
-static bool check_slowdown(const bson_t *request, struct error *err) {
+[[nodiscard]] static bool check_slowdown(const bson_t *request, struct error *err) {
   if (!doc_has(request, "duration"))
     return error_set(err, ERR_BadValue, "The duration is missing. Examples are 200ms, 5s and 0.");
   return doc_i64(request, "duration", 0) || !(doc_i64(request, "jitter", 0) || doc_has(request, "for")) ||

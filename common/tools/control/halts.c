@@ -27,8 +27,8 @@ static bool is_halting(const bson_t *faults) {
   return doc_doc(faults, "halt", &halt) && !doc_bool(&halt, "ended", true);
 }
 
-static bool halt(struct operation *op, const struct controller *c, struct roster_daemon *d, const char *fault,
-                 int64_t for_ms, struct error *err) {
+[[nodiscard]] static bool halt(struct operation *op, const struct controller *c, struct roster_daemon *d,
+                               const char *fault, int64_t for_ms, struct error *err) {
   bson_t *command = ARENA_BCON(op->arena, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms));
   bool ok = is_this_process(d) ? self_halt_after_reply(c->client, fault, for_ms, err)
                                : daemon_call(op, d, command, CALL_MS, NULL, err);
@@ -53,7 +53,8 @@ static void share_timer(struct operation *op, const struct roster *r, const stru
 // --- restart ---
 
 // Waits until the daemon serves again, so that its replica set can spare the next one.
-static bool await_return(struct operation *op, const struct controller *c, struct roster_daemon *d, struct error *err) {
+[[nodiscard]] static bool await_return(struct operation *op, const struct controller *c, struct roster_daemon *d,
+                                       struct error *err) {
   bson_t *command = doc_of_int32(op->arena, "_shardletFaults", 1);
   for (int64_t until_ms = clock_mono_ms() + RESTART_MS; clock_mono_ms() < until_ms;) {
     const bson_t *faults;
@@ -69,8 +70,8 @@ static bool await_return(struct operation *op, const struct controller *c, struc
   return error_set(err, ERR_OperationFailed, "%s is not ready after its restart. See its log.", d->name);
 }
 
-static bool restart(struct operation *op, const struct controller *c, struct roster_daemon *d, struct election *outcome,
-                    struct error *err) {
+[[nodiscard]] static bool restart(struct operation *op, const struct controller *c, struct roster_daemon *d,
+                                  struct election *outcome, struct error *err) {
   discover_again(op, c->roster, d->set);
   if (daemon_is(d, "primary") && step_down_has_successor(c->roster, d->set) &&
       !step_down_primary(op, c, d, outcome, err) && !error_is_not_primary(err->code))
@@ -96,8 +97,8 @@ static struct daemon_list restart_order(struct arena *a, const struct daemon_lis
   return order;
 }
 
-static bool restart_all(struct operation *op, const struct controller *c, const struct daemon_list *targets,
-                        bson_t *reply, struct error *err) {
+[[nodiscard]] static bool restart_all(struct operation *op, const struct controller *c,
+                                      const struct daemon_list *targets, bson_t *reply, struct error *err) {
   struct arena *a = op->arena;
   struct daemon_list order = restart_order(a, targets);
   struct election outcome = {};
@@ -124,8 +125,8 @@ static bool restart_all(struct operation *op, const struct controller *c, const 
 // --- the request ---
 
 // A restart needs all its targets, because it could otherwise take a set's majority away.
-static bool select_targets(const struct controller *c, const char *what, bool restarts, struct daemon_list *targets,
-                           struct error *err) {
+[[nodiscard]] static bool select_targets(const struct controller *c, const char *what, bool restarts,
+                                         struct daemon_list *targets, struct error *err) {
   struct daemon_list asked;
   if (!what && !restarts) return target_fail_missing(c->roster, c->client->coll, err);
   if (!target_select(c->roster, what, &asked, err)) return false;

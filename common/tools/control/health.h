@@ -69,7 +69,7 @@ struct set_health health_judge(const struct roster *r, const char *set);
 // Describes SET_STALLED or SET_LOCKED in full sentences.
 const char *health_blocked_text(struct arena *a, enum set_condition condition, const char *set);
 // Fails with OperationFailed and that description if a primary's reply to _shardletFaults shows a stall or a lock.
-bool health_check_unblocked(struct arena *a, const bson_t *faults, const char *set, struct error *err);
+[[nodiscard]] bool health_check_unblocked(struct arena *a, const bson_t *faults, const char *set, struct error *err);
 // Returns a name such as "no majority".
 const char *health_condition_name(enum set_condition condition);
 // Appends `condition`, `canElect`, `members` and `voters`, and the arrays of names `missing`, `majorityAwaits` and

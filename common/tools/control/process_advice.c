@@ -94,8 +94,8 @@ static const char *pod_signal_command(struct arena *a, const char *signal, const
   return several ? arena_printf(a, "for pod in%s; do %s; done", pods, exec) : exec;
 }
 
-static bool advise_kubectl(struct arena *a, const struct process_command *c, const struct daemon_list *daemons,
-                           struct error *err) {
+[[nodiscard]] static bool advise_kubectl(struct arena *a, const struct process_command *c,
+                                         const struct daemon_list *daemons, struct error *err) {
   const char *kubectl = kubectl_command(a), *pods = container_names(a, daemons);
   if (!strcmp(c->name, "revive"))
     return error_set(err, ERR_IllegalOperation,
@@ -118,8 +118,8 @@ static bool advise_kubectl(struct arena *a, const struct process_command *c, con
   return error_set(err, ERR_IllegalOperation, "shardlet has no access to Kubernetes. Run this:\n  %s", advice);
 }
 
-static bool advise_docker(struct arena *a, const struct process_command *c, const struct daemon_list *daemons,
-                          struct error *err) {
+[[nodiscard]] static bool advise_docker(struct arena *a, const struct process_command *c,
+                                        const struct daemon_list *daemons, struct error *err) {
   const char *names = container_names(a, daemons), *alternative = "";
   if (!strcmp(c->name, "continue"))
     alternative = arena_printf(a, "\nAfter 'docker kill -s STOP', run this instead:\n  docker kill -s CONT%s", names);
@@ -134,7 +134,8 @@ static bool advise_docker(struct arena *a, const struct process_command *c, cons
                    alternative, repair);
 }
 
-static bool advise_signals(const struct process_command *c, const struct daemon_list *daemons, struct error *err) {
+[[nodiscard]] static bool advise_signals(const struct process_command *c, const struct daemon_list *daemons,
+                                         struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   for (size_t i = 0; i < daemons->n; i++) {
     const struct roster_daemon *d = daemons->items[i];

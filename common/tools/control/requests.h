@@ -12,8 +12,8 @@ fault_request request_cut, request_join, request_delay, request_lag, request_hol
     request_stall;
 
 // Makes a primary hand over to a secondary, and waits for the successor.
-bool step_down_primary(struct operation *op, const struct controller *c, const struct roster_daemon *primary,
-                       struct election *outcome, struct error *err);
+[[nodiscard]] bool step_down_primary(struct operation *op, const struct controller *c,
+                                     const struct roster_daemon *primary, struct election *outcome, struct error *err);
 // Returns true if the set has a secondary.
 bool step_down_has_successor(const struct roster *r, const char *set);
 

@@ -65,8 +65,8 @@ bool daemon_is_available(const struct roster_daemon *d);
 // Returns true if the daemon is a member whose vote counts.
 bool daemon_votes(const struct roster_daemon *d);
 // Runs a command on the database admin. `reply` may be NULL. Otherwise *reply is in op's arena, or NULL if none arrived.
-bool daemon_call(struct operation *op, const struct roster_daemon *d, const bson_t *body, int64_t timeout_ms,
-                 const bson_t **reply, struct error *err);
+[[nodiscard]] bool daemon_call(struct operation *op, const struct roster_daemon *d, const bson_t *body,
+                               int64_t timeout_ms, const bson_t **reply, struct error *err);
 
 // Returns "default", "realistic" or "rollbacks", as the responding daemons report it. Returns "mixed" if they differ, and
 // "unknown" if none responds.

@@ -16,8 +16,8 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
   return arena_printf(a, "%s lags behind the primary by %lld ms", d->name, ms);
 }
 
-static bool slow_down(struct operation *op, const struct controller *c, bool lags, const bson_t *request, bson_t *reply,
-                      struct error *err) {
+[[nodiscard]] static bool slow_down(struct operation *op, const struct controller *c, bool lags, const bson_t *request,
+                                    bson_t *reply, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
   struct arena *a = op->arena;
   const char *what = doc_str(request, "what", NULL);

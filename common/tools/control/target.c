@@ -81,7 +81,7 @@ static const char *with_name(struct arena *a, const char *list, const char *name
   return arena_printf(a, "%s%s%s", list, *list ? ", " : "", name);
 }
 
-static bool fail_unknown(const struct roster *r, const char *what, struct error *err) {
+[[nodiscard]] static bool fail_unknown(const struct roster *r, const char *what, struct error *err) {
   const char *sets = "", *daemons = "", *example = target_example_set(r);
   for (size_t i = 0; i < r->all.n; i++) {
     const struct roster_daemon *d = r->all.items[i];
@@ -95,7 +95,8 @@ static bool fail_unknown(const struct roster *r, const char *what, struct error 
                    what, sets, daemons, example, example);
 }
 
-static bool select_role(const struct roster *r, const char *what, struct daemon_list *out, struct error *err) {
+[[nodiscard]] static bool select_role(const struct roster *r, const char *what, struct daemon_list *out,
+                                      struct error *err) {
   const char *named = target_set_of_role(r->arena, what);
   if (!named || !collect(r, is_in_set, named, out)) return fail_unknown(r, what, err);
   const char *set = out->items[0]->set, *role = what + strlen(named) + 1;

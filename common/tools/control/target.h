@@ -7,11 +7,11 @@
 // Selects the daemons that `what` names, or all daemons if it is NULL. A target is a daemon's name or address, a service
 // of the compose file ("sh1a"), a replica set ("sh1", "cfg"), "mongos", or a role ("sh1-primary", "sh1-secondary").
 // Fails with BadValue if there are none. Does not yield.
-bool target_select(const struct roster *r, const char *what, struct daemon_list *out, struct error *err);
+[[nodiscard]] bool target_select(const struct roster *r, const char *what, struct daemon_list *out, struct error *err);
 // Returns the name of a shard or of the plain set, for the examples in messages.
 const char *target_example_set(const struct roster *r);
 // Fails with BadValue, and says that this command needs a target.
-bool target_fail_missing(const struct roster *r, const char *command, struct error *err);
+[[nodiscard]] bool target_fail_missing(const struct roster *r, const char *command, struct error *err);
 // Returns "sh1" for a role such as "sh1-primary", and NULL for any other target.
 const char *target_set_of_role(struct arena *a, const char *what);
 

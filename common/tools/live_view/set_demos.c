@@ -31,7 +31,7 @@ static struct set_health judge_without(struct arena *a, const struct stage *s, c
   return health_judge(r, primary->set);
 }
 
-static bool fail_without_successor(const struct daemon_state *primary, struct error *err) {
+[[nodiscard]] static bool fail_without_successor(const struct daemon_state *primary, struct error *err) {
   return error_set(err, ERR_IllegalOperation,
                    "The other members of %s could not replace the primary %s, because they have faults or may not be "
                    "elected. A demonstration never repairs your own faults, so repair them first.",
@@ -39,12 +39,14 @@ static bool fail_without_successor(const struct daemon_state *primary, struct er
 }
 
 // A healthy set of one or two voters cannot fail over. The demonstration then shows an outage.
-static bool check_pause(struct arena *a, const struct stage *s, const struct daemon_state *primary, struct error *err) {
+[[nodiscard]] static bool check_pause(struct arena *a, const struct stage *s, const struct daemon_state *primary,
+                                      struct error *err) {
   struct set_health v = judge_without(a, s, primary);
   return v.can_elect || (v.voters < 3 && v.missing.n == 1) || fail_without_successor(primary, err);
 }
 
-static bool check_kill(struct arena *a, const struct stage *s, const struct daemon_state *primary, struct error *err) {
+[[nodiscard]] static bool check_kill(struct arena *a, const struct stage *s, const struct daemon_state *primary,
+                                     struct error *err) {
   if (!stage_has_own_fault(primary)) return check_pause(a, s, primary, err);
   return error_set(err, ERR_IllegalOperation,
                    "The primary %s has a fault that its restart would end. A demonstration never repairs your own "
@@ -52,7 +54,8 @@ static bool check_kill(struct arena *a, const struct stage *s, const struct daem
                    primary->name);
 }
 
-static bool check_lag(struct arena *a, const struct stage *s, const struct daemon_state *primary, struct error *err) {
+[[nodiscard]] static bool check_lag(struct arena *a, const struct stage *s, const struct daemon_state *primary,
+                                    struct error *err) {
   if (stage_is_sharded(s) && !strcmp(primary->set, "config"))
     return error_set(err, ERR_IllegalOperation, "This demonstration needs a shard. Select one first.");
   struct set_health v = health_judge(evidence_roster(a, s->observer->evidence, primary->set), primary->set);
@@ -65,15 +68,15 @@ static bool check_lag(struct arena *a, const struct stage *s, const struct daemo
                    primary->set, health_condition_name(v.condition));
 }
 
-static bool check_rollback(struct arena *a, const struct stage *s, const struct daemon_state *primary,
-                           struct error *err) {
+[[nodiscard]] static bool check_rollback(struct arena *a, const struct stage *s, const struct daemon_state *primary,
+                                         struct error *err) {
   return check_lag(a, s, primary, err) &&
          (judge_without(a, s, primary).can_elect || fail_without_successor(primary, err));
 }
 
 // Returns the primary, or NULL if the set does not allow the demonstration.
-static const struct daemon_state *suitable_primary(const struct stage *s, const struct set_demo *demo, const char *set,
-                                                   struct error *err) {
+[[nodiscard]] static const struct daemon_state *suitable_primary(const struct stage *s, const struct set_demo *demo,
+                                                                 const char *set, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const struct daemon_state *primary = evidence_primary(s->observer->evidence, set);
   if (primary) return demo->check(a, s, primary, err) ? primary : NULL;
@@ -83,8 +86,9 @@ static const struct daemon_state *suitable_primary(const struct stage *s, const 
 }
 
 // The picture may not show a repair yet, so the set gets some time before it is rejected.
-static const struct daemon_state *await_primary(struct operation *op, const struct stage *s,
-                                                const struct set_demo *demo, const char *set, struct error *err) {
+[[nodiscard]] static const struct daemon_state *await_primary(struct operation *op, const struct stage *s,
+                                                              const struct set_demo *demo, const char *set,
+                                                              struct error *err) {
   for (int64_t waited_ms = 0; stage_await_recovery(op, s, set, err); waited_ms += STAGE_POLL_MS) {
     const struct daemon_state *primary = suitable_primary(s, demo, set, err);
     if (primary || waited_ms >= NOTICE_MS || stage_is_recovering(s, set) || !op_sleep(op, STAGE_POLL_MS, err))
@@ -94,7 +98,7 @@ static const struct daemon_state *await_primary(struct operation *op, const stru
 }
 
 // Returns the first suitable shard, or else the first shard, or NULL after an error.
-static const char *choose_set(const struct stage *s, const struct set_demo *demo, struct error *err) {
+[[nodiscard]] static const char *choose_set(const struct stage *s, const struct set_demo *demo, struct error *err) {
   const struct evidence *p = s->observer->evidence;
   const char *first = NULL;
   for (size_t i = 0; i < p->n; i++) {
@@ -107,7 +111,7 @@ static const char *choose_set(const struct stage *s, const struct set_demo *demo
   return first;
 }
 
-static bool await_survey(struct operation *op, const struct stage *s, struct error *err) {
+[[nodiscard]] static bool await_survey(struct operation *op, const struct stage *s, struct error *err) {
   for (int64_t waited_ms = 0; !stage_knows_members(s); waited_ms += STAGE_POLL_MS) {
     if (waited_ms >= SURVEY_MS) return error_set(err, ERR_ExceededTimeLimit, "The members' states are not known yet.");
     if (!op_sleep(op, STAGE_POLL_MS, err)) return false;
@@ -122,8 +126,8 @@ static bool serves(const struct daemon_state *d) {
 }
 
 // Waits until the member is back, or until nothing suggests that it will return. Its fault ends at `end_ms`.
-static bool await_return(struct operation *op, const struct stage *s, const struct daemon_state *d, int64_t end_ms,
-                         struct error *err) {
+[[nodiscard]] static bool await_return(struct operation *op, const struct stage *s, const struct daemon_state *d,
+                                       int64_t end_ms, struct error *err) {
   bool has_timer = stage_is_launched(s, d);
   int64_t earliest_ms = (has_timer ? end_ms : loop_now_ms(op->loop)) + NOTICE_MS;
   while (loop_now_ms(op->loop) < end_ms + RETURN_MS && stage_knows_members(s)) {
@@ -135,8 +139,8 @@ static bool await_return(struct operation *op, const struct stage *s, const stru
   return true;
 }
 
-static bool fail_primary(struct operation *op, const struct stage *s, const char *action,
-                         const struct daemon_state *primary, struct error *err) {
+[[nodiscard]] static bool fail_primary(struct operation *op, const struct stage *s, const char *action,
+                                       const struct daemon_state *primary, struct error *err) {
   const char *set = primary->set;
   stage_tell_progress(s, set, "Starting the writer");
   if (!s->start_writer(op, s->ctx, set, err)) return false;
@@ -157,13 +161,13 @@ static bool fail_primary(struct operation *op, const struct stage *s, const char
                                        : "Start it with its original command line.");
 }
 
-static bool play_kill(struct operation *op, const struct stage *s, const struct daemon_state *primary,
-                      struct error *err) {
+[[nodiscard]] static bool play_kill(struct operation *op, const struct stage *s, const struct daemon_state *primary,
+                                    struct error *err) {
   return fail_primary(op, s, "kill", primary, err);
 }
 
-static bool play_pause(struct operation *op, const struct stage *s, const struct daemon_state *primary,
-                       struct error *err) {
+[[nodiscard]] static bool play_pause(struct operation *op, const struct stage *s, const struct daemon_state *primary,
+                                     struct error *err) {
   return fail_primary(op, s, "pause", primary, err);
 }
 

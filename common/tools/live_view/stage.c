@@ -81,8 +81,8 @@ const bson_t *stage_halt_command(struct arena *a, bool kills, int64_t pause_ms) 
 }
 
 // The member injects the fault itself, which can end the call without a reply.
-static bool halt_directly(struct operation *op, const struct stage *s, bool kills, const struct daemon_state *d,
-                          int64_t for_ms, struct error *err) {
+[[nodiscard]] static bool halt_directly(struct operation *op, const struct stage *s, bool kills,
+                                        const struct daemon_state *d, int64_t for_ms, struct error *err) {
   const bson_t *body = stage_halt_command(op->arena, kills, for_ms), *reply;
   bool sent = false;
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = for_ms + CALL_MS, .may_have_run = &sent};

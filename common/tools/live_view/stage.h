@@ -40,8 +40,8 @@ bool stage_knows_members(const struct stage *s);
 bool stage_is_sharded(const struct stage *s);
 
 // Runs a command on a member through a control connection. *reply is in op's arena.
-bool stage_call(struct operation *op, const struct stage *s, const struct daemon_state *d, const char *db,
-                const bson_t *body, const bson_t **reply, struct error *err);
+[[nodiscard]] bool stage_call(struct operation *op, const struct stage *s, const struct daemon_state *d, const char *db,
+                              const bson_t *body, const bson_t **reply, struct error *err);
 // Returns the `state` of a member's reply to _shardletHistory, or an empty document.
 const bson_t *stage_log_state(struct operation *op, const struct stage *s, const struct daemon_state *d);
 // Returns the time for which the primary must be absent, so that the other members replace it.
@@ -55,8 +55,8 @@ const char *stage_target(const struct stage *s, const struct daemon_state *d);
 const bson_t *stage_halt_command(struct arena *a, bool kills, int64_t pause_ms);
 // Injects a fault that ends after `for_ms`. `options` has further fields of shardletFault, and may be NULL. Without a
 // launcher, a pause returns only when it has ended, and only a container's restart policy ends a kill.
-bool stage_inject(struct operation *op, const struct stage *s, const char *action, const struct daemon_state *d,
-                  const bson_t *options, int64_t for_ms, struct error *err);
+[[nodiscard]] bool stage_inject(struct operation *op, const struct stage *s, const char *action,
+                                const struct daemon_state *d, const bson_t *options, int64_t for_ms, struct error *err);
 
 // Returns true if the member has a fault that a restart of its process would end, such as a delay.
 bool stage_has_own_fault(const struct daemon_state *d);
@@ -64,6 +64,7 @@ bool stage_has_own_fault(const struct daemon_state *d);
 // If `set` is NULL, it considers all sets.
 bool stage_is_recovering(const struct stage *s, const char *set);
 // Waits for a limited time while stage_is_recovering(). Fails only if the operation has ended.
-bool stage_await_recovery(struct operation *op, const struct stage *s, const char *set, struct error *err);
+[[nodiscard]] bool stage_await_recovery(struct operation *op, const struct stage *s, const char *set,
+                                        struct error *err);
 
 #endif

@@ -72,8 +72,8 @@ static void tell(const struct trial *t, const char *step, const struct request_r
   web_publish(t->stage->web, "demo_request", fields);
 }
 
-static bool write_stock(struct operation *op, const struct trial *t, const char *step, int stock, bool majority,
-                        struct error *err) {
+[[nodiscard]] static bool write_stock(struct operation *op, const struct trial *t, const char *step, int stock,
+                                      bool majority, struct error *err) {
   struct request_record r = {.member = t->primary, .what = "write", .value = stock};
   bson_t *body = arena_bson(op->arena), *concern = arena_bson(op->arena);
   if (majority)
@@ -115,8 +115,8 @@ static void show_read(struct operation *op, const struct trial *t, const char *s
 }
 
 // Repeats a read on the first primary until it returns `stock`, and publishes only the last attempt.
-static bool await_stock(struct operation *op, const struct trial *t, const char *step, const char *level, int stock,
-                        int64_t until_ms, struct error *err) {
+[[nodiscard]] static bool await_stock(struct operation *op, const struct trial *t, const char *step, const char *level,
+                                      int stock, int64_t until_ms, struct error *err) {
   struct request_record r;
   while ((r = read_stock(op, t, t->primary, level)).value != stock && loop_now_ms(op->loop) < until_ms)
     if (!op_sleep(op, READ_PAUSE_MS, err)) return false;
@@ -134,7 +134,7 @@ static bool is_secondary(const struct roster_daemon *member) {
 }
 
 // A secondary keeps a lag that the user has set.
-static bool lag_secondaries(struct operation *op, const struct trial *t, struct error *err) {
+[[nodiscard]] static bool lag_secondaries(struct operation *op, const struct trial *t, struct error *err) {
   bson_t *options = doc_of_int32(op->arena, "duration", LAG_MS);
   for (size_t i = 0; i < t->others.n; i++) {
     const struct daemon_state *d = t->others.items[i]->source;
@@ -144,7 +144,7 @@ static bool lag_secondaries(struct operation *op, const struct trial *t, struct 
   return true;
 }
 
-static bool play_lag(struct operation *op, const struct trial *t, struct error *err) {
+[[nodiscard]] static bool play_lag(struct operation *op, const struct trial *t, struct error *err) {
   stage_tell_progress(t->stage, t->set, arena_printf(op->arena, "The secondaries lag by %d s", LAG_MS / 1000));
   if (!lag_secondaries(op, t, err)) return false;
   int64_t end_ms = loop_now_ms(op->loop) + LAG_FOR_MS;
@@ -163,7 +163,7 @@ static bool play_lag(struct operation *op, const struct trial *t, struct error *
 // --- a rollback ---
 
 // The clients still reach the primary. A link that the user has cut must not get a timer.
-static bool cut_primary(struct operation *op, const struct trial *t, int64_t for_ms, struct error *err) {
+[[nodiscard]] static bool cut_primary(struct operation *op, const struct trial *t, int64_t for_ms, struct error *err) {
   bson_t *options = arena_bson(op->arena);
   struct bson_array peers = BSON_ARRAY_BEGIN(options, "from");
   for (size_t i = 0; i < t->others.n; i++) {
@@ -174,8 +174,8 @@ static bool cut_primary(struct operation *op, const struct trial *t, int64_t for
   return stage_inject(op, t->stage, "cut", t->primary, options, for_ms, err);
 }
 
-static const struct daemon_state *await_successor(struct operation *op, const struct trial *t, int64_t until_ms,
-                                                  struct error *err) {
+[[nodiscard]] static const struct daemon_state *await_successor(struct operation *op, const struct trial *t,
+                                                                int64_t until_ms, struct error *err) {
   while (loop_now_ms(op->loop) < until_ms) {
     const struct daemon_state *primary = evidence_primary(t->stage->observer->evidence, t->set);
     if (primary && primary != t->primary) return primary;
@@ -185,7 +185,7 @@ static const struct daemon_state *await_successor(struct operation *op, const st
   return NULL;
 }
 
-static bool play_rollback(struct operation *op, const struct trial *t, struct error *err) {
+[[nodiscard]] static bool play_rollback(struct operation *op, const struct trial *t, struct error *err) {
   int64_t for_ms = stage_outage_ms(op, t->stage, t->primary);
   stage_tell_progress(
       t->stage, t->set,
@@ -206,8 +206,9 @@ static bool play_rollback(struct operation *op, const struct trial *t, struct er
 
 // --- the common beginning ---
 
-static bool fail_without_mode(const struct stage *s, const struct daemon_state *primary, const char *reason,
-                              const char *mode, const char *variable, const char *parameter, struct error *err) {
+[[nodiscard]] static bool fail_without_mode(const struct stage *s, const struct daemon_state *primary,
+                                            const char *reason, const char *mode, const char *variable,
+                                            const char *parameter, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const char *up = getenv(UP_COMMAND_VARIABLE);
   if (runs_in_pod())
@@ -223,8 +224,10 @@ static bool fail_without_mode(const struct stage *s, const struct daemon_state *
   return error_set(err, ERR_IllegalOperation, "%s Start every daemon with `--setParameter %s=true`", reason, parameter);
 }
 
-static bool run(struct operation *op, const struct stage *s, const char *demo, const struct daemon_state *primary,
-                bool (*play)(struct operation *op, const struct trial *t, struct error *err), struct error *err) {
+[[nodiscard]] static bool run(struct operation *op, const struct stage *s, const char *demo,
+                              const struct daemon_state *primary,
+                              bool (*play)(struct operation *op, const struct trial *t, struct error *err),
+                              struct error *err) {
   struct trial t = {.stage = s, .demo = demo, .set = primary->set, .primary = primary};
   stage_tell_progress(s, t.set, "Writing the document");
   struct daemon_list members = roster_set(evidence_roster(op->arena, s->observer->evidence, t.set), t.set);

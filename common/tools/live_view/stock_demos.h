@@ -7,9 +7,10 @@
 #include "common/tools/live_view/stage.h"
 
 // Makes the secondaries lag, and compares a local read with a majority read.
-bool stock_demo_lag(struct operation *op, const struct stage *s, const struct daemon_state *primary, struct error *err);
+[[nodiscard]] bool stock_demo_lag(struct operation *op, const struct stage *s, const struct daemon_state *primary,
+                                  struct error *err);
 // Cuts the primary off from its secondaries, and shows that its writes with w: 1 are rolled back.
-bool stock_demo_rollback(struct operation *op, const struct stage *s, const struct daemon_state *primary,
-                         struct error *err);
+[[nodiscard]] bool stock_demo_rollback(struct operation *op, const struct stage *s, const struct daemon_state *primary,
+                                       struct error *err);
 
 #endif

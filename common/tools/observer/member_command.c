@@ -4,7 +4,7 @@
 #include "common/tools/control/launcher_client.h"
 #include "common/tools/observer/launcher_feed.h"
 
-static bool run_environment(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_environment(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *processes = launcher_there() ? launcher_feed_ask(r->op, NULL, r->body) : NULL;
   r->waited = true;
   BSON_APPEND_BOOL(reply, "realistic", realistic_failures);

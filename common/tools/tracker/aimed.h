@@ -6,7 +6,7 @@
 
 // Looks at a client's request after it has entered its transaction, while chaos is on. Returns false and sets *err if it
 // injects a fault. May yield.
-bool aimed_admit(struct injector *in, struct request *r, struct error *err);
+[[nodiscard]] bool aimed_admit(struct injector *in, struct request *r, struct error *err);
 // Looks at a client's finished request while chaos is on. Returns true if it has replaced the reply with the host's error
 // for a lost reply. May yield.
 bool aimed_finish(struct injector *in, const struct request *r, bson_t *reply, const struct error *err);

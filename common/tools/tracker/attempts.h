@@ -86,7 +86,7 @@ bool was_changed_by_others(const struct tracker *t, const uint8_t lsid[16], cons
 bool attempt_share(struct request *r, const struct attempt *x);
 // Sets `saw_change` in the steps of an attempt of the request's session. The caller must own the attempt.
 void attempt_query_changes(struct request *r, struct attempt *x);
-bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err);
-bool run_changed_steps(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_changed_steps(struct request *r, bson_t *reply, struct error *err);
 
 #endif

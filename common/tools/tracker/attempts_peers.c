@@ -25,7 +25,7 @@ static bson_t *describe_attempt(const struct request *r, const char *command, co
   return body;
 }
 
-static bool read_session(const struct request *r, uint8_t lsid[16], struct error *err) {
+[[nodiscard]] static bool read_session(const struct request *r, uint8_t lsid[16], struct error *err) {
   return doc_uuid(r->body, r->command->name, lsid) ||
          error_set(err, ERR_BadValue, "%s needs the UUID of a session", r->command->name);
 }

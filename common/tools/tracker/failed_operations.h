@@ -19,7 +19,7 @@ struct failed_operations *failed_operations_new(void);    // Returns NULL outsid
 void failed_operations_free(struct failed_operations *f); // Accepts NULL.
 // Looks at any request after it has entered its transaction. Returns false and sets *err if it injects an error. May
 // yield in that case.
-bool failed_operations_admit(struct failed_operations *f, struct request *r, struct error *err);
+[[nodiscard]] bool failed_operations_admit(struct failed_operations *f, struct request *r, struct error *err);
 // Looks at any finished request. May replace the reply of a write with an error, and then sets *err. Does not yield.
 void failed_operations_finish(struct failed_operations *f, const struct request *r, bson_t *reply,
                               const struct error **err);

@@ -12,7 +12,7 @@
 
 // Aborts the request's transaction if a fault is due. Returns true and sets *err in that case, and yields only then.
 // Under SURVEY_STATEMENTS, a fault is due at the first occurrence of each statement and of the commit.
-bool force_retry(struct injector *in, struct request *r, struct error *err);
+[[nodiscard]] bool force_retry(struct injector *in, struct request *r, struct error *err);
 // Records the request's transaction as a possible cause of a failed test. Does not yield.
 void suspect_retry(const struct request *r);
 

@@ -29,7 +29,7 @@ struct lasting_error {
 // Fails a request that has entered its transaction but has not run. Ends the cursor of a getMore, and aborts the
 // transaction of a commit. The daemon aborts the transaction of any other statement because of the error. Always
 // returns false. Sets the code ClientDisconnect if it has closed the connection. Yields only for a commit.
-bool lasting_error_reject(struct request *r, const struct lasting_error *e, struct error *err);
+[[nodiscard]] bool lasting_error_reject(struct request *r, const struct lasting_error *e, struct error *err);
 // Replaces the reply of a request that has run, and ends the cursor that the request has read or opened. It leaves a
 // transaction open. A router reports the absence of a primary to insert, update and delete as write errors, so
 // call this function after such a rejection too. Returns the error, which is in the operation's arena. Does not yield.

@@ -37,6 +37,7 @@ bool lose_first_reply(struct injector *in, const struct request *r, bson_t *repl
 // Looks at a successful write of the class RETRY_NEVER_WRITE, if no schedule loses replies. Returns true if it has closed
 // the connection. May yield.
 bool lose_risky_reply(struct injector *in, const struct request *r, const bson_t *reply);
-bool run_chaos_loss(struct request *r, bson_t *reply, struct error *err); // Remembers the loss on another router.
+[[nodiscard]] bool run_chaos_loss(struct request *r, bson_t *reply,
+                                  struct error *err); // Remembers the loss on another router.
 
 #endif

@@ -13,7 +13,7 @@ void outage_free(struct outage *o); // Accepts NULL.
 
 // Looks at a request after it has entered its transaction. During an outage, it waits briefly and fails the request as
 // lasting_error_reject() does.
-bool outage_admit(struct outage *o, struct request *r, struct error *err);
+[[nodiscard]] bool outage_admit(struct outage *o, struct request *r, struct error *err);
 // Reports a finished request. `*err` is NULL after a success. Replaces the reply and *err if outage_admit() has
 // rejected the request, or if a getMore ends during an outage. Returns false if the request has lost its connection.
 // Does not yield.

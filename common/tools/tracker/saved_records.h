@@ -7,7 +7,7 @@
 
 // Replaces this process's file with the records and with `fields`. Does nothing outside a run. Fails with
 // OperationFailed. Does not yield.
-bool saved_records_write(struct arena *a, struct records *all, const bson_t *fields, struct error *err);
+[[nodiscard]] bool saved_records_write(struct arena *a, struct records *all, const bson_t *fields, struct error *err);
 // Creates or removes the file which says that this process has unsaved records, so that a report notices a kill. `role`
 // is "router" or "member". Does nothing outside a run. Does not yield.
 void saved_records_mark(const char *role, bool has_unsaved);

@@ -76,11 +76,11 @@ bool testing_chaos_includes(const struct testing_settings *s, const char *kind) 
 
 // --- validation ---
 
-static bool wrong_type(const char *field, const char *expected, struct error *err) {
+[[nodiscard]] static bool wrong_type(const char *field, const char *expected, struct error *err) {
   return error_set(err, ERR_TypeMismatch, "The field '%s' of shardletConfigure must be %s", field, expected);
 }
 
-static bool check_rule(struct arena *a, const bson_iter_t *element, struct error *err) {
+[[nodiscard]] static bool check_rule(struct arena *a, const bson_iter_t *element, struct error *err) {
   bson_iter_t key;
   struct shard_key parsed;
   const bson_t *rule = ITER_DOC(element);
@@ -101,22 +101,22 @@ static bool check_rule(struct arena *a, const bson_iter_t *element, struct error
          error_prefix(err, "The key for the pattern '%s' is not valid", pattern);
 }
 
-static bool check_rejected_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
+[[nodiscard]] static bool check_rejected_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
   enum finding_kind kind;
   if (!BSON_ITER_HOLDS_UTF8(element)) return wrong_type("reject", "an array of strings", err);
   const char *name = bson_iter_utf8(element, NULL);
   return finding_kind_parse(name, &kind) || error_set(err, ERR_BadValue, "reject: '%s' is not a kind of finding", name);
 }
 
-static bool check_test_files(struct arena *a, const bson_iter_t *element, struct error *err) {
+[[nodiscard]] static bool check_test_files(struct arena *a, const bson_iter_t *element, struct error *err) {
   return BSON_ITER_HOLDS_UTF8(element) || wrong_type("testFiles", "an array of strings", err);
 }
 
-static bool check_spare(struct arena *a, const bson_iter_t *element, struct error *err) {
+[[nodiscard]] static bool check_spare(struct arena *a, const bson_iter_t *element, struct error *err) {
   return BSON_ITER_HOLDS_UTF8(element) || wrong_type("spares", "an array of strings", err);
 }
 
-static bool check_fault_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
+[[nodiscard]] static bool check_fault_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
   if (!BSON_ITER_HOLDS_UTF8(element)) return wrong_type("chaos", "an array of strings", err);
   const char *name = bson_iter_utf8(element, NULL), *known = "";
   for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
@@ -152,7 +152,8 @@ static const struct setting {
     {"replSet", BSON_TYPE_UTF8, NULL},
 };
 
-static bool check_setting(struct arena *a, const struct setting *s, bson_iter_t *given, struct error *err) {
+[[nodiscard]] static bool check_setting(struct arena *a, const struct setting *s, bson_iter_t *given,
+                                        struct error *err) {
   int64_t number;
   if (s->type == BSON_TYPE_BOOL) return BSON_ITER_HOLDS_BOOL(given) || wrong_type(s->name, "a boolean", err);
   if (s->type == BSON_TYPE_UTF8) return BSON_ITER_HOLDS_UTF8(given) || wrong_type(s->name, "a string", err);

@@ -33,9 +33,9 @@ void testing_settings_apply(struct tracker *t, const bson_t *doc);
 // Returns whether the setting `chaos` contains this name, for example "lost-replies".
 bool testing_chaos_includes(const struct testing_settings *s, const char *kind);
 // Appends the settings that a shardletConfigure command changes. Fails with TypeMismatch or BadValue.
-bool testing_settings_parse(struct arena *a, const bson_t *command, bson_t *changes, struct error *err);
+[[nodiscard]] bool testing_settings_parse(struct arena *a, const bson_t *command, bson_t *changes, struct error *err);
 // Does the same for shardletLabel.
-bool testing_label_parse(const struct request *r, bson_t *changes, struct error *err);
+[[nodiscard]] bool testing_label_parse(const struct request *r, bson_t *changes, struct error *err);
 // Appends the fields of the reply to shardletConfigure.
 void testing_settings_append(struct arena *a, const struct testing_settings *s, bson_t *reply);
 

@@ -9,7 +9,7 @@
 #include "common/tools/tracker/injector.h"
 
 // Returns true and sets *err if it has closed the cursor of the request.
-bool stream_faults_interrupt(struct injector *in, const struct request *r, struct error *err);
+[[nodiscard]] bool stream_faults_interrupt(struct injector *in, const struct request *r, struct error *err);
 // Follows the change streams through the reply to any request.
 void stream_faults_finish(struct injector *in, const struct request *r, const bson_t *reply);
 

@@ -24,7 +24,7 @@ static const struct option chunks_options[] = {
 
 const struct option_group chunks_group = {NULL, chunks_options, false};
 
-static bool make_request(const struct command_line *line, bson_t *request, struct error *err) {
+[[nodiscard]] static bool make_request(const struct command_line *line, bson_t *request, struct error *err) {
   const char *ns = line->n_words ? line->words[0] : NULL, *find = options_string(line->options, "find", NULL);
   if (!ns) {
     BSON_APPEND_INT32(request, "_shardletChunks", 1);
@@ -59,8 +59,8 @@ static const bson_t *join_parts(struct arena *a, const bson_t *first, const bson
   return joined;
 }
 
-static bool fetch(struct arena *a, const struct uri *uri, const bson_t *request, struct bson_array *collections,
-                  struct error *err) {
+[[nodiscard]] static bool fetch(struct arena *a, const struct uri *uri, const bson_t *request,
+                                struct bson_array *collections, struct error *err) {
   const bson_t *last = NULL;
   for (const bson_t *command = request; command;) {
     const bson_t *reply = direct_command(a, uri, true, command, err);

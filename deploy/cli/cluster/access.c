@@ -17,7 +17,7 @@
 #include "deploy/cli/cluster/folder.h"
 
 // The folder's own key is made beside a given one as well: that it is there keeps access control on.
-static bool make_key(struct arena *a, const char *path, struct error *err) {
+[[nodiscard]] static bool make_key(struct arena *a, const char *path, struct error *err) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   for (int i = 0; i < 8; i++) buf_printf(&text, "%016llx", (unsigned long long)random_u64());
   if (access(path, F_OK) != 0) return settings_file_update(a, path, &text, err);
@@ -35,7 +35,8 @@ static const char *absolute_path(struct arena *a, const char *path) {
 
 // A file, so that no password stands in a command line. Paths are made absolute, because the daemons run in the data
 // folder.
-static bool write_settings(struct arena *a, const char *path, const struct options *o, bool needed, struct error *err) {
+[[nodiscard]] static bool write_settings(struct arena *a, const char *path, const struct options *o, bool needed,
+                                         struct error *err) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   for (const struct option *x = security_options; needed && x->name; x++) {
     const char *value = x->yaml ? options_string(o, x->name, NULL) : NULL;
@@ -47,7 +48,7 @@ static bool write_settings(struct arena *a, const char *path, const struct optio
 }
 
 // `make run` has no option for access control, so a root user turns it on, as in the image.
-static bool protect_for_make(struct command_line *line, struct error *err) {
+[[nodiscard]] static bool protect_for_make(struct command_line *line, struct error *err) {
   const char *name, *password;
   if (!root_variables_read(line->arena, &name, &password, err)) return false;
   if (name) (void)command_line_default(line, "auth", "true");
@@ -87,7 +88,7 @@ const struct options *access_saved_options(struct arena *a, const char *folder, 
 }
 
 // A handshake in memory, as between two daemons: else they would start, and wait for each other in vain.
-static bool check_certificate(const struct tls *tls, struct error *err) {
+[[nodiscard]] static bool check_certificate(const struct tls *tls, struct error *err) {
   if (tls_mode(tls) < TLS_PREFERRED) return true;
   struct tls_session *sides[] = {tls_connect(tls, "127.0.0.1"), tls_accept(tls)};
   struct buf sent = {0}, plain = {0};

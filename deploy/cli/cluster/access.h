@@ -18,16 +18,17 @@ struct access_settings {
 
 // From security_options and the environment. Writes the daemons' settings into the data folder, and for --auth a key.
 // A folder that has had access control keeps it.
-bool access_read(struct arena *a, struct options *o, const char *folder, struct access_settings *s, struct error *err);
+[[nodiscard]] bool access_read(struct arena *a, struct options *o, const char *folder, struct access_settings *s,
+                               struct error *err);
 // Calls root_variables_check() for a command of the launcher. `folder` is NULL for a temporary cluster.
-bool access_check_root(struct command_line *line, const char *folder, struct error *err);
+[[nodiscard]] bool access_check_root(struct command_line *line, const char *folder, struct error *err);
 bool access_is_declined(const struct command_line *line); // Returns whether the options include --auth=false.
 // Returns whether the cluster in this data directory has access control.
 bool access_is_controlled(struct arena *a, const char *folder);
 // Returns the security_options of the daemons in this data directory, or NULL after an error.
-const struct options *access_saved_options(struct arena *a, const char *folder, struct error *err);
+[[nodiscard]] const struct options *access_saved_options(struct arena *a, const char *folder, struct error *err);
 // Makes the user root_name on the config servers or the plain set ("name/host,host"), unless a user exists.
-bool access_create_root(struct operation *op, struct remotes *r, const char *config, const struct access_settings *s,
-                        struct error *err);
+[[nodiscard]] bool access_create_root(struct operation *op, struct remotes *r, const char *config,
+                                      const struct access_settings *s, struct error *err);
 
 #endif

@@ -15,8 +15,8 @@
 #include "deploy/cli/cluster/shards.h"
 #include "deploy/cli/cluster/targets.h"
 
-static bool find_target(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer,
-                        struct error *err) {
+[[nodiscard]] static bool find_target(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer,
+                                      struct error *err) {
   struct targets found;
   if (!targets_find(op, f, doc_str(request, "what", NULL), &found, err)) return false;
   targets_append(&found, answer);
@@ -34,7 +34,8 @@ static const struct {
 };
 
 // Returns the request with its options in their standard forms, or NULL after an error.
-static const bson_t *read_options(struct arena *a, const char *name, const bson_t *given, struct error *err) {
+[[nodiscard]] static const bson_t *read_options(struct arena *a, const char *name, const bson_t *given,
+                                                struct error *err) {
   bson_t *fields = DOC_WITHOUT(a, given, "do", FORWARDER_FIELD);
   bson_t *request = fault_options_read(a, name, fields, err);
   if (!request) return NULL;

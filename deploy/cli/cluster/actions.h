@@ -5,6 +5,7 @@
 #include "deploy/cli/cluster/fleet.h"
 
 // Runs a request and appends the fields of the reply, except "ok", to *answer.
-bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer, struct error *err);
+[[nodiscard]] bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer,
+                              struct error *err);
 
 #endif

@@ -101,8 +101,8 @@ static int fail(const struct error *err) {
   return 1;
 }
 
-static const char *request_selected(const struct command_line *line, const bson_t *request, const bson_t **reply,
-                                    struct error *err) {
+[[nodiscard]] static const char *request_selected(const struct command_line *line, const bson_t *request,
+                                                  const bson_t **reply, struct error *err) {
   const char *folder = running_cluster(err);
   return folder ? launcher_request(line->arena, folder, request, reply, err) : NULL;
 }

@@ -6,8 +6,8 @@
 
 // Sends a request to the control socket in `folder` (control.h), and waits for the reply. Sets *reply, and returns the
 // reply's JSON text. Returns NULL if the request fails or if a caught signal interrupts it.
-const char *launcher_request(struct arena *a, const char *folder, const bson_t *request, const bson_t **reply,
-                             struct error *err);
+[[nodiscard]] const char *launcher_request(struct arena *a, const char *folder, const bson_t *request,
+                                           const bson_t **reply, struct error *err);
 // Prints a reply's text, or its JSON with --json.
 void reply_print(const struct command_line *line, const bson_t *reply);
 // Sends a request to the selected launcher and prints the reply. Returns the exit code.

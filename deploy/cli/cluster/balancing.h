@@ -13,13 +13,13 @@ struct cluster_access {
 };
 
 // Stores --chunkSize in config.settings, if it was given. May yield.
-bool balancing_set_chunk_size(struct operation *op, struct fleet *f, struct error *err);
+[[nodiscard]] bool balancing_set_chunk_size(struct operation *op, struct fleet *f, struct error *err);
 // Returns lines that say which data will move to one more shard, or why none will. Call it before the shard is added.
 // May yield.
 const char *balancing_forecast(struct operation *op, const struct cluster_access *c);
 // Fails if the balancer will move none of the chunks on a draining shard, and names the cause. May yield.
-bool balancing_check_draining(struct operation *op, const struct cluster_access *c, const char *shard,
-                              struct error *err);
+[[nodiscard]] bool balancing_check_draining(struct operation *op, const struct cluster_access *c, const char *shard,
+                                            struct error *err);
 // Returns a sentence that names the balancing window, with a space before it, or "" if there is none. May yield.
 const char *balancing_window_note(struct operation *op, const struct cluster_access *c);
 

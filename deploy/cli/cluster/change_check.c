@@ -7,7 +7,7 @@
 #include "deploy/cli/cluster/survey.h"
 
 // The only member of a set is named like the set until a growth renames its directory.
-static bool start_existing(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool start_existing(struct operation *op, struct fleet *f, struct error *err) {
   const struct cluster_shape *former = &f->settings.former;
   for (struct set *set = f->sets; set <= f->sets + former->shards; set++) {
     struct member *first = fleet_next(f, NULL, set);
@@ -25,7 +25,7 @@ static bool start_existing(struct operation *op, struct fleet *f, struct error *
   return true;
 }
 
-static bool check_set(struct operation *op, struct set *set, struct error *err) {
+[[nodiscard]] static bool check_set(struct operation *op, struct set *set, struct error *err) {
   struct fleet *f = set->fleet;
   const struct settings *s = &f->settings;
   struct survey_result found;
@@ -46,7 +46,7 @@ static bool check_set(struct operation *op, struct set *set, struct error *err) 
   return !s->growth.to || growth_check_voters(set, err);
 }
 
-static bool check_sets(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool check_sets(struct operation *op, struct fleet *f, struct error *err) {
   const struct settings *s = &f->settings;
   for (struct set *set = f->sets; set <= f->sets + s->former.shards; set++)
     if (!check_set(op, set, err)) return false;

@@ -6,6 +6,6 @@
 
 // Starts the existing members in isolation, reads their configurations, and stops them again. Fails if the change from
 // f->settings.former could not finish. May yield.
-bool change_check(struct operation *op, struct fleet *f, struct error *err);
+[[nodiscard]] bool change_check(struct operation *op, struct fleet *f, struct error *err);
 
 #endif

@@ -10,7 +10,8 @@
 #include "deploy/cli/text.h"
 
 // Fails with a message that names the set's unavailable voters.
-static bool fail_for_voters(const struct roster *r, const struct set *set, const char *problem, struct error *err) {
+[[nodiscard]] static bool fail_for_voters(const struct roster *r, const struct set *set, const char *problem,
+                                          struct error *err) {
   struct daemon_list missing = health_judge(r, set->name).missing;
   if (!missing.n)
     return error_set(err, ERR_NotWritablePrimary, "%s %s, because links between its members are cut.", set->name,
@@ -23,7 +24,7 @@ bool check_electable(const struct roster *r, const struct set *set, struct error
   return election_is_possible(r, set->name) || fail_for_voters(r, set, "cannot elect a primary", err);
 }
 
-static bool check_majority_writes(const struct roster *r, const struct set *set, struct error *err) {
+[[nodiscard]] static bool check_majority_writes(const struct roster *r, const struct set *set, struct error *err) {
   return health_judge(r, set->name).has_write_majority ||
          fail_for_voters(r, set, "cannot acknowledge majority writes", err);
 }

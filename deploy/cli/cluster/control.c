@@ -88,8 +88,8 @@ static void delete_or_supervise(struct operation *op, size_t branch, void *ctx) 
 }
 
 // Cancels `reset` and `expire` if the client hangs up, because they could otherwise delete the documents of a later test.
-static bool run_router_request(struct operation *op, struct client *c, const bson_t *request, bson_t *fields,
-                               struct error *err) {
+[[nodiscard]] static bool run_router_request(struct operation *op, struct client *c, const bson_t *request,
+                                             bson_t *fields, struct error *err) {
   const char *name = doc_str(request, "do", "");
   if (strcmp(name, "reset") != 0 && strcmp(name, "expire") != 0)
     return router_request_run(op, c->fleet, request, fields, err);
@@ -99,7 +99,7 @@ static bool run_router_request(struct operation *op, struct client *c, const bso
 }
 
 // Ignoring the target of these requests would stop or delete more than the client intends.
-static bool check_no_target(const bson_t *request, struct error *err) {
+[[nodiscard]] static bool check_no_target(const bson_t *request, struct error *err) {
   const char *name = doc_str(request, "do", "");
   bool affects_all = !strcmp(name, "down") || !strcmp(name, "reset") || !strcmp(name, "expire");
   return !affects_all || !*doc_str(request, "what", "") ||

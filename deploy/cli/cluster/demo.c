@@ -14,8 +14,8 @@ static const char *router(struct fleet *f) {
   return fleet_router(f)->host;
 }
 
-static bool run_on(struct operation *op, struct fleet *f, const char *host, const char *db, const char *json,
-                   const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool run_on(struct operation *op, struct fleet *f, const char *host, const char *db,
+                                 const char *json, const bson_t **reply, struct error *err) {
   bson_t *body = arena_bson(op->arena), *parsed = bson_new_from_json((const uint8_t *)json, -1, NULL);
   bson_concat(body, parsed);
   bson_destroy(parsed);
@@ -23,12 +23,12 @@ static bool run_on(struct operation *op, struct fleet *f, const char *host, cons
   return remote_call(op, f->remotes, host, &cmd, reply, err);
 }
 
-static bool run(struct operation *op, struct fleet *f, const char *db, const char *json, const bson_t **reply,
-                struct error *err) {
+[[nodiscard]] static bool run(struct operation *op, struct fleet *f, const char *db, const char *json,
+                              const bson_t **reply, struct error *err) {
   return run_on(op, f, router(f), db, json, reply, err);
 }
 
-static bool act(struct operation *op, struct fleet *f, const char *json, struct error *err) {
+[[nodiscard]] static bool act(struct operation *op, struct fleet *f, const char *json, struct error *err) {
   bson_t *request = bson_new_from_json((const uint8_t *)json, -1, NULL);
   bool ok = action_run(op, f, request, arena_bson(op->arena), err);
   bson_destroy(request);
@@ -36,14 +36,14 @@ static bool act(struct operation *op, struct fleet *f, const char *json, struct 
 }
 
 // Waits, and keeps the writer's picture of the cluster up to date.
-static bool follow_for(struct operation *op, struct feed *feed, int64_t ms, struct error *err) {
+[[nodiscard]] static bool follow_for(struct operation *op, struct feed *feed, int64_t ms, struct error *err) {
   for (int64_t waited = 0; waited < ms; waited += POLL_MS)
     if (!op_sleep(op, POLL_MS, err) || !(feed_poll(op, feed, err) || feed_connect(op, feed, err))) return false;
   return true;
 }
 
-static bool kill_under_writes(struct operation *op, struct fleet *f, struct feed *feed, const struct watch_writer *w,
-                              struct error *err) {
+[[nodiscard]] static bool kill_under_writes(struct operation *op, struct fleet *f, struct feed *feed,
+                                            const struct watch_writer *w, struct error *err) {
   while (!watch_writer_acknowledged(w)) {
     if (watch_writer_result(w)) return error_set(err, ERR_OperationFailed, "%s", watch_writer_result(w)->summary);
     if (!follow_for(op, feed, POLL_MS, err)) return false;
@@ -67,7 +67,7 @@ static void print_result(struct arena *a, const struct writer_result *r) {
   (void)fflush(stdout);
 }
 
-static bool show_failover(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool show_failover(struct operation *op, struct fleet *f, struct error *err) {
   struct feed *feed = arena_zalloc(f->arena, sizeof *feed); // the writer can outlive this operation
   feed->arena = f->arena;
   feed_init(feed, f->loop);
@@ -84,7 +84,7 @@ static bool show_failover(struct operation *op, struct fleet *f, struct error *e
 }
 
 // Creates shop.orders with two chunks on sh1 and one document.
-static bool create_orders(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool create_orders(struct operation *op, struct fleet *f, struct error *err) {
   const bson_t *reply;
   return run(op, f, "admin", "{\"enableSharding\": \"shop\", \"primaryShard\": \"sh1\"}", &reply, err) &&
          run(op, f, "admin", "{\"shardCollection\": \"shop.orders\", \"key\": {\"_id\": 1}}", &reply, err) &&
@@ -92,7 +92,8 @@ static bool create_orders(struct operation *op, struct fleet *f, struct error *e
          run(op, f, "shop", "{\"insert\": \"orders\", \"documents\": [{\"_id\": 150}]}", &reply, err);
 }
 
-static bool find_order(struct operation *op, struct fleet *f, const struct member *via, struct error *err) {
+[[nodiscard]] static bool find_order(struct operation *op, struct fleet *f, const struct member *via,
+                                     struct error *err) {
   const bson_t *reply;
   bson_t cursor, batch;
   if (!run_on(op, f, via->host, "shop", "{\"find\": \"orders\", \"filter\": {\"_id\": 150}}", &reply, err))
@@ -102,8 +103,8 @@ static bool find_order(struct operation *op, struct fleet *f, const struct membe
 }
 
 // Waits for the router's first record of a stale version (mongos/tools/live_view/rejections.c).
-static bool await_rejection(struct operation *op, struct fleet *f, const struct member *m, bson_t *rejection,
-                            struct error *err) {
+[[nodiscard]] static bool await_rejection(struct operation *op, struct fleet *f, const struct member *m,
+                                          bson_t *rejection, struct error *err) {
   for (int i = 0; i < POLLS; i++) {
     const bson_t *reply;
     bson_t all;
@@ -114,7 +115,7 @@ static bool await_rejection(struct operation *op, struct fleet *f, const struct 
   return error_set(err, ERR_OperationFailed, "%s was not stale", m->name);
 }
 
-static bool show_stale_router(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool show_stale_router(struct operation *op, struct fleet *f, struct error *err) {
   struct member *first = fleet_router(f), *second = fleet_next(f, first, first->set);
   const bson_t *reply;
   bson_t rejection;

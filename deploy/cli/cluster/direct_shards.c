@@ -21,8 +21,8 @@ struct resizing {
 };
 
 // Tries the members of a connection string in turn, because only the primary accepts a write.
-static bool call_members(struct operation *op, struct uri uri, const char *connection, const char *db,
-                         const bson_t *body, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_members(struct operation *op, struct uri uri, const char *connection, const char *db,
+                                       const bson_t *body, const bson_t **reply, struct error *err) {
   const char *name, **hosts;
   size_t n;
   if (!replica_set_parse(op->arena, connection, &name, &hosts, &n, err)) return false;
@@ -32,8 +32,8 @@ static bool call_members(struct operation *op, struct uri uri, const char *conne
   return false;
 }
 
-static bool call(struct operation *op, void *ctx, const char *set, const char *db, const bson_t *body,
-                 const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call(struct operation *op, void *ctx, const char *set, const char *db, const bson_t *body,
+                               const bson_t **reply, struct error *err) {
   const struct resizing *x = ctx;
   bson_t *ask = arena_bson(op->arena), map;
   BSON_APPEND_INT32(ask, "getShardMap", 1);
@@ -42,8 +42,8 @@ static bool call(struct operation *op, void *ctx, const char *set, const char *d
          call_members(op, x->uri, doc_doc(*reply, "map", &map) ? doc_str(&map, set, "") : "", db, body, reply, err);
 }
 
-static bool add_spare(struct operation *op, const struct cluster_access *c, const struct resizing *x,
-                      struct error *err) {
+[[nodiscard]] static bool add_spare(struct operation *op, const struct cluster_access *c, const struct resizing *x,
+                                    struct error *err) {
   const char *address = getenv(SPARE_SHARD_VARIABLE), *name, **hosts;
   const bson_t *shards, *ignored;
   bson_t row;
@@ -71,7 +71,7 @@ static bool add_spare(struct operation *op, const struct cluster_access *c, cons
   return shard_add_set(op, c, name, address, x->reply, err);
 }
 
-static bool resize(struct operation *op, void *ctx, struct error *err) {
+[[nodiscard]] static bool resize(struct operation *op, void *ctx, struct error *err) {
   const struct resizing *x = ctx;
   const struct cluster_access c = {call, ctx};
   if (!x->shard) return add_spare(op, &c, x, err);

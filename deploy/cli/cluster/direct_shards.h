@@ -6,7 +6,7 @@
 
 // Runs the control request "add-shard", or one step of "remove-shard", in an event loop of its own. `progress` is the
 // text of the preceding step, or "". Returns the launcher's reply in the command line's arena, or NULL after an error.
-const bson_t *direct_shards_run(const struct command_line *line, const bson_t *request, const char *progress,
-                                struct error *err);
+[[nodiscard]] const bson_t *direct_shards_run(const struct command_line *line, const bson_t *request,
+                                              const char *progress, struct error *err);
 
 #endif

@@ -100,8 +100,8 @@ struct fleet {
 void fleet_plan(struct fleet *f);
 // Creates the members of one more shard without starting them, reserves their ports, and records the new size in the
 // data directory. Returns NULL after an error.
-struct set *fleet_add_shard(struct fleet *f, struct error *err);
-bool member_start(struct fleet *f, struct member *m, struct error *err);
+[[nodiscard]] struct set *fleet_add_shard(struct fleet *f, struct error *err);
+[[nodiscard]] bool member_start(struct fleet *f, struct member *m, struct error *err);
 // Collects the children that have exited, and calls on_end() for each.
 void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m));
 enum { MEMBER_STOP_MS = 30000 };
@@ -111,11 +111,11 @@ void member_stop(struct operation *op, struct fleet *f, struct member *m, int si
 void fleet_end(struct operation *op, struct fleet *f);
 
 // Runs a command on a daemon, as remote_call() does. `reply` may be NULL.
-bool member_call(struct operation *op, const struct member *m, const char *db, const bson_t *body, int64_t timeout_ms,
-                 const bson_t **reply, struct error *err);
+[[nodiscard]] bool member_call(struct operation *op, const struct member *m, const char *db, const bson_t *body,
+                               int64_t timeout_ms, const bson_t **reply, struct error *err);
 // Runs {<command>: 1} on the database admin of a daemon.
-bool member_ask(struct operation *op, const struct member *m, const char *command, int64_t timeout_ms,
-                const bson_t **reply, struct error *err);
+[[nodiscard]] bool member_ask(struct operation *op, const struct member *m, const char *command, int64_t timeout_ms,
+                              const bson_t **reply, struct error *err);
 
 struct member *fleet_next(struct fleet *f, struct member *m, const struct set *set); // m NULL: its first
 struct member *fleet_router(struct fleet *f); // returns the first router, or NULL

@@ -20,7 +20,8 @@ static void end_isolation(struct operation *op, struct fault_key key) {
   set_unsettle(m->set->fleet, m->set, clock_mono_us());
 }
 
-static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err) {
+[[nodiscard]] static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms,
+                                  struct error *err) {
   struct member *m = d->source;
   if (!m->pid || (m->cut != isolated && kill(m->pid, isolated ? CUT_SIGNAL : JOIN_SIGNAL) != 0))
     return error_set(err, ERR_HostUnreachable, "%s is not running", m->name);
@@ -41,8 +42,8 @@ static void end_link_cut(struct operation *op, struct fault_key key) {
 }
 
 // Both ends get a timer, so that the status of each shows it.
-static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, int64_t for_ms,
-                     struct error *err) {
+[[nodiscard]] static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut,
+                                   int64_t for_ms, struct error *err) {
   const struct member *m = a->source;
   if (!m->set->fleet->links)
     return error_set(err, ERR_OperationFailed, "Cutting single links requires memfd_create(), which failed.");

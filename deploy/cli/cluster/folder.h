@@ -16,12 +16,12 @@ bool folder_make(const char *path); // with those above it
 [[nodiscard]] bool file_replace(const char *path, const void *data, size_t len, bool durable);
 // Gives a file of settings this content, or deletes it if the text is empty. Writes nothing if the file is unchanged,
 // because a cluster must start on a full disk too.
-bool settings_file_update(struct arena *a, const char *path, const struct buf *text, struct error *err);
+[[nodiscard]] bool settings_file_update(struct arena *a, const char *path, const struct buf *text, struct error *err);
 // Appends a line of YAML that consists of `prefix` and the quoted value.
 void yaml_line_append(struct buf *text, const char *prefix, const char *value);
 void folder_remove(const char *path);
 // A new one below TMPDIR. Removes those that killed launchers have left there. NULL: err.
-const char *folder_temporary(struct arena *a, struct error *err);
+[[nodiscard]] const char *folder_temporary(struct arena *a, struct error *err);
 
 // Takes the folder and writes our pid into it; -1: another launcher has it. Held while the descriptor is open.
 [[nodiscard]] int folder_lock(const char *path);

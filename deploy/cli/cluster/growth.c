@@ -22,8 +22,8 @@ static bool has_id(const bson_t *config, int64_t id) {
   return false;
 }
 
-static bool add_to_config(struct operation *op, const struct member *primary, const bson_t *config,
-                          const struct member *m, struct error *err) {
+[[nodiscard]] static bool add_to_config(struct operation *op, const struct member *primary, const bson_t *config,
+                                        const struct member *m, struct error *err) {
   bson_t *command = arena_bson(op->arena), next, old;
   int32_t id = (int32_t)(m - fleet_next(m->set->fleet, NULL, m->set)); // as --initiate numbers the members
   while (has_id(config, id)) id += MAX_MEMBERS;
@@ -41,7 +41,7 @@ static bool add_to_config(struct operation *op, const struct member *primary, co
 }
 
 // Takes the next step towards making `m` a voting member, and sets *done if it is one.
-static bool advance(struct operation *op, struct member *m, bool *done, struct error *err) {
+[[nodiscard]] static bool advance(struct operation *op, struct member *m, bool *done, struct error *err) {
   const struct member *primary = set_leader(op, m->set->fleet, m->set);
   const bson_t *reply, *status;
   bson_t config, row;
@@ -62,7 +62,7 @@ static bool advance(struct operation *op, struct member *m, bool *done, struct e
 }
 
 // The copy has no time limit, because its length depends on the data.
-static bool add_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool add_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct addition *x = ctx;
   struct fleet *f = x->member->set->fleet;
   bool done = false;

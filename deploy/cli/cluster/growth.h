@@ -8,9 +8,9 @@
 #include "deploy/cli/cluster/fleet.h"
 
 // Checks that the set's last known configuration has room for the votes of the new members. Does not yield.
-bool growth_check_voters(const struct set *set, struct error *err);
+[[nodiscard]] bool growth_check_voters(const struct set *set, struct error *err);
 // Adds the set's missing members, and waits until they have copied the data and can vote. The launcher's members must be
 // running at their new addresses. May yield.
-bool growth_add_members(struct operation *op, struct set *set, struct error *err);
+[[nodiscard]] bool growth_add_members(struct operation *op, struct set *set, struct error *err);
 
 #endif

@@ -70,7 +70,7 @@ bool growth_check(struct arena *a, const char *folder, struct cluster_shape shap
                    (unsigned long long)(needed / MEGABYTE) + 1, folder);
 }
 
-static bool rename_only_member(struct arena *a, const char *base, struct error *err) {
+[[nodiscard]] static bool rename_only_member(struct arena *a, const char *base, struct error *err) {
   static const char *const kept[] = {"", ".log", ".log.1"}, *const outdated[] = {".command", ".out", ".pid"};
   for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
     const char *from = arena_printf(a, "%s%s", base, kept[i]), *to = arena_printf(a, "%s-1%s", base, kept[i]);

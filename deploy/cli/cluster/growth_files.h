@@ -18,14 +18,14 @@ struct growth {
 // Reads cluster.growing. Returns false if no growth is pending.
 bool growth_read(struct arena *a, const char *folder, struct growth *g);
 // Replaces cluster.growing durably.
-bool growth_write(struct arena *a, const char *folder, const struct growth *g, struct error *err);
+[[nodiscard]] bool growth_write(struct arena *a, const char *folder, const struct growth *g, struct error *err);
 // Checks that the new members' directories do not exist, and that the disk has room for them. Changes nothing.
-bool growth_check(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
-                  struct error *err);
+[[nodiscard]] bool growth_check(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
+                                struct error *err);
 // Writes cluster.growing, and renames the only member of each set, such as sh1, to sh1-1.
-bool growth_begin(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
-                  struct error *err);
+[[nodiscard]] bool growth_begin(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
+                                struct error *err);
 // Deletes cluster.growing in the working directory.
-bool growth_end(struct error *err);
+[[nodiscard]] bool growth_end(struct error *err);
 
 #endif

@@ -277,14 +277,14 @@ static void leave_terminal(struct launcher *l) {
 }
 
 // Before the router starts: who finds its port open can log in.
-static bool create_root(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool create_root(struct operation *op, struct fleet *f, struct error *err) {
   const struct access_settings *s = &f->settings.access;
   return !s->root_name || f->config_is_read_only || f->routers_wait ||
          access_create_root(op, f->remotes, membership_address(op->arena, f->sets), s, err);
 }
 
 // Applies the settings to the directory. Changes nothing if they cannot be applied to the replica sets.
-static bool apply_settings(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool apply_settings(struct operation *op, struct fleet *f, struct error *err) {
   const struct settings *s = &f->settings;
   if (s->needs_check && !change_check(op, f, err)) return false;
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
@@ -294,7 +294,7 @@ static bool apply_settings(struct operation *op, struct fleet *f, struct error *
 }
 
 // Clients connect to all members of a plain set. A set without a majority must start, so that the user can repair it.
-static bool open_plain_set(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool open_plain_set(struct operation *op, struct fleet *f, struct error *err) {
   struct error ignored; // warn_of_damaged_sets() reports it
   if (!f->settings.first) set_call_election(op, f->entry);
   if (!fleet_await_primaries(op, f, err) || !set_await_members(op, f->entry, err)) return false;
@@ -303,7 +303,7 @@ static bool open_plain_set(struct operation *op, struct fleet *f, struct error *
 
 // The routers start last. The first router listens only after it has added the shards, so a wait for it would hide a
 // member that has failed to start.
-static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
   for (struct member *m = f->members; m < f->initial_members_end; m++)
     if (!m->set->removed && !member_start(f, m, err)) return false;
   for (const struct member *m = f->members; m < f->initial_members_end; m++)
@@ -314,7 +314,7 @@ static bool start_all(struct operation *op, struct fleet *f, struct error *err) 
 }
 
 // A cluster whose config servers have no majority must start, so that the user can repair it.
-static bool configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
+[[nodiscard]] static bool configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
   struct error cause;
   *in_force = f->routers ? NULL : f->settings.configure;
   if (!f->routers) return true; // The members have read the settings at their start.
@@ -362,7 +362,7 @@ static void repeat_startup_warnings(struct operation *op, struct fleet *f) {
 }
 
 // Starts the shards that were skipped as removed, if the config servers list them again or cannot be asked.
-static bool start_returned_shards(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool start_returned_shards(struct operation *op, struct fleet *f, struct error *err) {
   if (f->settings.first || !f->config) return true;
   bool *skipped = arena_zalloc(op->arena, f->n);
   for (size_t i = 0; i < f->n; i++) skipped[i] = f->members[i].set->removed;
@@ -377,7 +377,7 @@ static bool start_returned_shards(struct operation *op, struct fleet *f, struct 
 }
 
 // Options are stored only after the daemons have accepted them, so that a failed start does not repeat itself.
-static bool keep_settings(struct launcher *l, struct error *err) {
+[[nodiscard]] static bool keep_settings(struct launcher *l, struct error *err) {
   const struct settings *s = &l->fleet.settings;
   return settings_keep_shape(s, err) && (s->temporary || stored_settings_write(l->fleet.arena, l->options, err));
 }
@@ -416,7 +416,7 @@ static void start(struct operation *op, void *arg) {
   }
 }
 
-static bool prepare(struct launcher *l, const struct launch *launch, struct error *err) {
+[[nodiscard]] static bool prepare(struct launcher *l, const struct launch *launch, struct error *err) {
   struct fleet *f = &l->fleet;
   if (!settings_read(f->arena, launch->options, &f->settings, err)) return false;
   if (chdir(f->settings.data) != 0)

@@ -24,8 +24,8 @@ bool member_answers(struct operation *op, struct fleet *f, const struct member *
   return member_reachable(m) && remote_call(op, f->remotes, m->host, &command, &reply, &ignored);
 }
 
-static bool call_daemon(struct operation *op, void *ctx, const char *host, bool is_router,
-                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_daemon(struct operation *op, void *ctx, const char *host, bool is_router,
+                                      const struct remote_command *command, const bson_t **reply, struct error *err) {
   return remote_call(op, control_remotes(op->loop), host, command, reply, err);
 }
 

@@ -20,12 +20,12 @@ struct member *set_leader(struct operation *op, struct fleet *f, struct set *set
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m);
 // Waits up to ten seconds until each running set has a primary. A timeout is not an error, because a user must be able
 // to start a damaged set in order to repair it.
-bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *err);
+[[nodiscard]] bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *err);
 // Asks the members of a restarted set in turn to stand for election, so that it does not wait for its election timeout.
 void set_call_election(struct operation *op, struct set *set);
 // Waits up to ten seconds until the launcher's members of the set serve clients, unless it has no primary. A timeout is
 // not an error, because an initial sync can take any time.
-bool set_await_members(struct operation *op, struct set *set, struct error *err);
+[[nodiscard]] bool set_await_members(struct operation *op, struct set *set, struct error *err);
 
 // Notes that a member was changed at `since_us` (clock_mono_us()). A background operation then waits for the set's
 // primary and reports it as an event (events.h). set_settled() waits for that operation.

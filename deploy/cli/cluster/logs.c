@@ -94,7 +94,7 @@ static size_t open_files(struct arena *a, const char *path, const char *what, st
 }
 
 // Replaces a role in *what with the name of the member that has it now.
-static bool resolve_role(struct arena *a, const char *folder, const char **what, struct error *err) {
+[[nodiscard]] static bool resolve_role(struct arena *a, const char *folder, const char **what, struct error *err) {
   if (!*what || !target_set_of_role(a, *what)) return true;
   if (!folder_in_use(folder))
     return error_set(err, ERR_NonExistentPath,

@@ -32,7 +32,7 @@ static bool has_cursors(struct operation *op, const struct member *m) {
 }
 
 // Moves the clients off a primary. Its cursors survive the step-down but not the restart, so they get time to finish.
-static bool relieve(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
+[[nodiscard]] static bool relieve(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
   if (!is_in_state(op, m, "primary")) return true;
   struct controller c = fleet_controller(op, f);
   const struct roster_daemon *primary = election_primary(c.roster, m->set->name);
@@ -47,7 +47,8 @@ static bool relieve(struct operation *op, struct fleet *f, struct member *m, str
 }
 
 // Waits until the member serves again, so that its replica set can spare the next one.
-static bool await_ready(struct operation *op, struct fleet *f, struct member *m, int64_t begun_us, struct error *err) {
+[[nodiscard]] static bool await_ready(struct operation *op, struct fleet *f, struct member *m, int64_t begun_us,
+                                      struct error *err) {
   int64_t until = loop_now_ms(op->loop) + READY_MS;
   while (member_is_unready(m, member_state(op, m)) && !m->removed && loop_now_ms(op->loop) < until) {
     struct error ignored;
@@ -64,7 +65,7 @@ static bool await_ready(struct operation *op, struct fleet *f, struct member *m,
   return true;
 }
 
-static bool restart_member(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
+[[nodiscard]] static bool restart_member(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
   if (!relieve(op, f, m, err)) return false;
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
   int64_t begun_us = clock_mono_us();
@@ -74,7 +75,7 @@ static bool restart_member(struct operation *op, struct fleet *f, struct member 
 }
 
 // Fails if a target has a fault, because the restart could then never finish. Other daemons are not checked.
-static bool check_undisturbed(const struct member *m, struct error *err) {
+[[nodiscard]] static bool check_undisturbed(const struct member *m, struct error *err) {
   if (m->pid && !member_paused(m) && !m->cut && !member_has_cuts(m)) return true;
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const char *fault = !m->pid ? "not running" : member_paused(m) ? "paused" : "cut off";
@@ -97,8 +98,8 @@ static void add_in_order(struct operation *op, struct set *set, const struct tar
 }
 
 // Orders the targets as MongoDB's procedure for upgrades does: the config servers, the shards, and then the routers.
-static bool plan_restart(struct operation *op, struct fleet *f, const char *what, struct targets *order,
-                         struct error *err) {
+[[nodiscard]] static bool plan_restart(struct operation *op, struct fleet *f, const char *what, struct targets *order,
+                                       struct error *err) {
   struct targets all;
   (void)check_look(op, f);
   if (!targets_find(op, f, what, &all, err)) return false;
@@ -166,7 +167,8 @@ bool maintenance_check_restart(struct operation *op, struct fleet *f, const bson
   return true;
 }
 
-static bool restart_all(struct operation *op, struct fleet *f, const struct targets *order, struct error *err) {
+[[nodiscard]] static bool restart_all(struct operation *op, struct fleet *f, const struct targets *order,
+                                      struct error *err) {
   for (size_t i = 0; i < order->n; i++) {
     bool ok = true;
     for (size_t k = 0; ok && k < order->n; k++) ok = check_undisturbed(order->members[k], err);

@@ -53,7 +53,7 @@ static const bson_t *moved_config(struct arena *a, const struct set *set) {
   return changed ? config : NULL;
 }
 
-static bool move_members(struct operation *op, struct set *set, struct error *err) {
+[[nodiscard]] static bool move_members(struct operation *op, struct set *set, struct error *err) {
   const struct settings *s = &set->fleet->settings;
   struct survey_result found;
   if (!survey_set(op, set, &found, err)) return false;
@@ -81,7 +81,7 @@ static void note_problem(struct progress *p, const struct error *err) {
   if (!p->problem.code) p->problem = *err;
 }
 
-static bool grow(struct operation *op, struct set *set, struct error *err) {
+[[nodiscard]] static bool grow(struct operation *op, struct set *set, struct error *err) {
   struct error cause;
   if (!set->fleet->settings.growth.to) return true;
   if (!check_set_now(op, set, &cause)) return set->removed || error_set(err, cause.code, "%s", cause.message);
@@ -121,14 +121,14 @@ static bool any_unfinished(const struct fleet *f) {
   return false;
 }
 
-static bool remove_markers(struct fleet *f, struct error *err) {
+[[nodiscard]] static bool remove_markers(struct fleet *f, struct error *err) {
   if (f->settings.growth.to && !growth_end(err)) return false;
   f->settings.growth = (struct growth){0};
   return unlink(MARKER) == 0 ||
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", f->settings.shown, strerror(errno));
 }
 
-static bool start_isolated(struct operation *op, struct fleet *f, struct error *err) {
+[[nodiscard]] static bool start_isolated(struct operation *op, struct fleet *f, struct error *err) {
   for (struct member *m = f->members; m < f->initial_members_end; m++) {
     m->set->isolated = m->set->moving = m->set->unfinished = true;
     if (!member_start(f, m, err)) return false;

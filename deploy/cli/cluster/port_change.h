@@ -14,10 +14,10 @@
 // Returns true if the data directory has the marker file.
 bool port_change_is_pending(struct arena *a, const struct settings *s);
 // Begins a growth, and creates the marker file durably. Call it before the folder records the new shape.
-bool port_change_begin(struct arena *a, const struct settings *s, struct error *err);
+[[nodiscard]] bool port_change_begin(struct arena *a, const struct settings *s, struct error *err);
 // Starts the members, corrects the addresses, completes a growth, and stops the members again. Prints a warning for each
 // unfinished set. May yield.
-bool port_change_run(struct operation *op, struct fleet *f, struct error *err);
+[[nodiscard]] bool port_change_run(struct operation *op, struct fleet *f, struct error *err);
 // Tries again for the unfinished sets of a running cluster, and restarts the sets that need no isolation any more.
 // Returns true if the change is complete. May yield.
 bool port_change_continue(struct operation *op, struct fleet *f);

@@ -13,6 +13,7 @@ struct primary_call {
 };
 
 // Waits for an election if one is possible, and repeats the command after a failover. May yield.
-bool primary_call_run(struct operation *op, struct set *set, struct primary_call *call, struct error *err);
+[[nodiscard]] bool primary_call_run(struct operation *op, struct set *set, struct primary_call *call,
+                                    struct error *err);
 
 #endif

@@ -38,7 +38,7 @@ static bool await_effect(struct operation *op, const struct member *m, int signa
   return true;
 }
 
-static bool send_signal(struct member *m, int signal, struct error *err) {
+[[nodiscard]] static bool send_signal(struct member *m, int signal, struct error *err) {
   if (signal != SIGSTOP || !member_paused(m)) process_records_expect(m);
   return (m->pid && kill(m->pid, signal) == 0) ||
          error_set(err, ERR_OperationFailed, "Cannot send a signal to %s", m->name);
@@ -51,7 +51,8 @@ static void report_pause(struct member *m, int64_t begun_us) {
 }
 
 // Kills or pauses a daemon. The daemon first gets `grace_ms` to do that itself.
-static bool halt(struct operation *op, struct member *m, int signal, int64_t grace_ms, struct error *err) {
+[[nodiscard]] static bool halt(struct operation *op, struct member *m, int signal, int64_t grace_ms,
+                               struct error *err) {
   int64_t begun_us = clock_mono_us();
   pending_signals++;
   bool ok = grace_ms && await_effect(op, m, signal, grace_ms);
@@ -106,7 +107,7 @@ static void begin_stop(struct member *m, bson_t *reply) {
 
 // --- repairs ---
 
-static bool resume(struct member *m, struct error *err) {
+[[nodiscard]] static bool resume(struct member *m, struct error *err) {
   if (!send_signal(m, SIGCONT, err)) return false;
   fault_timer_cancel((struct fault_key){"pause", .owner = m});
   event_say(m->set->fleet, "continued", m, "%s has resumed", m->name);
@@ -114,7 +115,7 @@ static bool resume(struct member *m, struct error *err) {
   return true;
 }
 
-static bool revive(struct operation *op, struct member *m, struct error *err) {
+[[nodiscard]] static bool revive(struct operation *op, struct member *m, struct error *err) {
   int64_t begun_us = clock_mono_us();
   if (!member_revive(op, m->set->fleet, m, err)) return false;
   set_unsettle(m->set->fleet, m->set, begun_us);
@@ -154,7 +155,8 @@ static const char *describe_done(struct arena *a, const struct action *x, const 
   return arena_printf(a, "%s %s", targets_text(a, &x->done), x->done.n == 1 ? one : several);
 }
 
-static bool check_any_done(struct arena *a, const struct action *x, const char *otherwise, struct error *err) {
+[[nodiscard]] static bool check_any_done(struct arena *a, const struct action *x, const char *otherwise,
+                                         struct error *err) {
   return x->done.n || !x->what || error_set(err, ERR_BadValue, "%s %s", targets_text(a, &x->asked), otherwise);
 }
 
@@ -169,7 +171,7 @@ static bool finish(struct operation *op, const struct action *x, const char *tex
 }
 
 // Fails if a client would lose the last daemon to which it could send the repair.
-static bool check_repairable(const struct action *x, struct error *err) {
+[[nodiscard]] static bool check_repairable(const struct action *x, struct error *err) {
   struct fleet *f = x->fleet;
   if (!doc_has(x->request, FORWARDER_FIELD) || x->asked.members[0]->set != f->entry) return true;
   for (struct member *m = NULL; (m = fleet_next(f, m, f->entry));)
@@ -179,7 +181,8 @@ static bool check_repairable(const struct action *x, struct error *err) {
                    f->routers ? "router" : "member");
 }
 
-static bool apply_signal(struct operation *op, struct action *x, struct member *m, int signal, struct error *err) {
+[[nodiscard]] static bool apply_signal(struct operation *op, struct action *x, struct member *m, int signal,
+                                       struct error *err) {
   if (signal == SIGTERM) {
     begin_stop(m, m == x->forwarder ? x->reply : NULL);
     return true;
@@ -202,14 +205,15 @@ static const char *complete_halt(struct operation *op, const struct action *x, i
 }
 
 // A restart would start the daemon again after its shutdown.
-static bool check_not_restarting(const struct targets *t, struct error *err) {
+[[nodiscard]] static bool check_not_restarting(const struct targets *t, struct error *err) {
   for (size_t i = 0; i < t->n; i++)
     if (t->members[i]->pid && t->members[i]->stop_signal && !is_leaving(t->members[i]))
       return error_set(err, ERR_ConflictingOperationInProgress, "%s is being restarted.", t->members[i]->name);
   return true;
 }
 
-static bool run_halt(struct operation *op, struct action *x, const char *fault, int signal, struct error *err) {
+[[nodiscard]] static bool run_halt(struct operation *op, struct action *x, const char *fault, int signal,
+                                   struct error *err) {
   struct arena *a = op->arena;
   int64_t for_ms = doc_i64(x->request, "for", 0);
   bool kills = signal != SIGSTOP;
@@ -248,7 +252,7 @@ static const char *end_stalls(struct operation *op, struct action *x) {
   return ended.n ? stalls_ended_text(op->arena, &ended) : NULL;
 }
 
-static bool run_continue(struct operation *op, struct action *x, struct error *err) {
+[[nodiscard]] static bool run_continue(struct operation *op, struct action *x, struct error *err) {
   struct arena *a = op->arena;
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
@@ -278,7 +282,7 @@ static const char *quiescing_text(struct operation *op, const struct action *x) 
                       found.n > 1 ? "they have" : "it has");
 }
 
-static bool run_revive(struct operation *op, struct action *x, struct error *err) {
+[[nodiscard]] static bool run_revive(struct operation *op, struct action *x, struct error *err) {
   const char *text = "";
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
@@ -312,7 +316,7 @@ static void restart_detached(struct operation *op, void *arg) {
 }
 
 // The forwarder must reply before it stops, so its restart continues in the background.
-static bool run_restart(struct operation *op, struct action *x, struct error *err) {
+[[nodiscard]] static bool run_restart(struct operation *op, struct action *x, struct error *err) {
   struct fleet *f = x->fleet;
   if (x->forwarder && f->up && !f->restarting && !maintenance_check_restart(op, f, x->request, x->reply, err))
     return false;

@@ -16,6 +16,6 @@ const char **programs_command(struct arena *a, const char *programs, const char 
 
 // If `*programs` is the combined program itself, makes links to it in a subfolder of the data folder and sets `*programs`
 // to that subfolder. The daemons then appear under their own names in process lists. Fails with OperationFailed.
-bool programs_link(struct arena *a, const char **programs, const char *data, struct error *err);
+[[nodiscard]] bool programs_link(struct arena *a, const char **programs, const char *data, struct error *err);
 
 #endif

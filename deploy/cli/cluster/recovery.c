@@ -6,7 +6,7 @@
 
 enum { RETRY_MS = 500 };
 
-static bool try_again(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool try_again(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct fleet *f = ctx;
   bool complete = port_change_continue(op, f);
   if (f->routers_wait && routers_can_start(op, f)) {

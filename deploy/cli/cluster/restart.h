@@ -10,10 +10,10 @@ bool routers_can_start(struct operation *op, struct fleet *f);
 // Returns the condition for which the routers wait, such as "cfg has a primary". Does not yield.
 const char *routers_wait_text(struct arena *a, struct fleet *f);
 // Starts all routers, and waits until they respond. The first one adds the shards before the others start. May yield.
-bool routers_start(struct operation *op, struct fleet *f, struct error *err);
+[[nodiscard]] bool routers_start(struct operation *op, struct fleet *f, struct error *err);
 // Starts a daemon that has exited, and waits until it responds or for 30 seconds. Fails if it exits again. Does not
 // wait for a router that has no config server to read from. May yield.
-bool member_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err);
+[[nodiscard]] bool member_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err);
 // Returns true if `restart` or --restart is about to bring back a daemon, so that an outage will end by itself.
 bool fleet_is_restarting(const struct fleet *f);
 // Restarts a failed daemon in a fiber of its own. The delay grows if the daemon fails repeatedly.

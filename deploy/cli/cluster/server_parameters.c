@@ -22,7 +22,7 @@ static const struct {
 };
 
 // Runs a program to its end and appends its standard output and standard error to `output`.
-static bool run_captured(const char *const *argv, struct buf *output, struct error *err) {
+[[nodiscard]] static bool run_captured(const char *const *argv, struct buf *output, struct error *err) {
   int ends[2], status;
   pid_t pid;
   posix_spawn_file_actions_t actions;
@@ -43,8 +43,8 @@ static bool run_captured(const char *const *argv, struct buf *output, struct err
 }
 
 // Marks in `known` and appends to `accepted` the assignments that a daemon accepts.
-static bool ask_daemon(struct arena *a, const char *programs, size_t daemon, const char *const *given, size_t n,
-                       bool *known, const char **accepted, struct error *err) {
+[[nodiscard]] static bool ask_daemon(struct arena *a, const char *programs, size_t daemon, const char *const *given,
+                                     size_t n, bool *known, const char **accepted, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf output = {0};
   const char **argv = arena_zalloc(a, (n + 8) * sizeof *argv);
   const char **end = programs_command(a, programs, daemons[daemon].name, argv);

@@ -13,8 +13,8 @@ struct server_parameters {
 
 // Runs each daemon (see programs.h) with --checkParameters to learn which of the assignments it accepts. Fails
 // with BadValue if no daemon has a parameter or if a daemon rejects a value. Runs nothing if there are no assignments.
-bool server_parameters_read(struct arena *a, const struct options *o, const char *programs, struct server_parameters *p,
-                            struct error *err);
+[[nodiscard]] bool server_parameters_read(struct arena *a, const struct options *o, const char *programs,
+                                          struct server_parameters *p, struct error *err);
 // Returns the assignments for "mongos", "configsvr" or "shardd", as a list that ends with NULL.
 const char *const *server_parameters_of(const struct server_parameters *p, const char *program);
 

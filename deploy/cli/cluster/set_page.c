@@ -28,7 +28,7 @@ static bool listens_everywhere(struct arena *a, const struct settings *s) {
 
 static void on_reclaim(void *fleet);
 
-static bool listen_on(struct fleet *f, int port, struct error *err) {
+[[nodiscard]] static bool listen_on(struct fleet *f, int port, struct error *err) {
   f->page->listener =
       listener_open(&(struct listener_settings){.loop = f->loop,
                                                 .port = port,

@@ -45,7 +45,7 @@ bool settings_skip_ports(struct settings *s, int n, struct error *err) {
 
 // --- the folder ---
 
-static bool make_folder(struct arena *a, struct settings *s, struct error *err) {
+[[nodiscard]] static bool make_folder(struct arena *a, struct settings *s, struct error *err) {
   char path[PATH_MAX];
   if (s->temporary) {
     s->data = s->shown = folder_temporary(a, err);
@@ -63,7 +63,7 @@ static bool make_folder(struct arena *a, struct settings *s, struct error *err) 
   return true;
 }
 
-static bool take_folder(struct arena *a, struct settings *s, struct error *err) {
+[[nodiscard]] static bool take_folder(struct arena *a, struct settings *s, struct error *err) {
   s->lock = folder_lock(s->data);
   if (s->lock >= 0) return true;
   return error_set(err, ERR_LockBusy,
@@ -73,7 +73,8 @@ static bool take_folder(struct arena *a, struct settings *s, struct error *err) 
 }
 
 // Compares --members with the `kept` members of each replica set, and sets s->growth.
-static bool check_members(struct arena *a, const struct options *o, struct settings *s, int kept, struct error *err) {
+[[nodiscard]] static bool check_members(struct arena *a, const struct options *o, struct settings *s, int kept,
+                                        struct error *err) {
   bool growing = growth_read(a, s->data, &s->growth);
   s->resumes = growing || port_change_is_pending(a, s);
   if (growing) kept = s->growth.to;
@@ -102,7 +103,8 @@ static bool check_members(struct arena *a, const struct options *o, struct setti
 }
 
 // Checks that the folder's cluster is of the requested kind, and adopts the name of a plain set.
-static bool check_kind(const struct options *o, struct settings *s, const char *kept_set, struct error *err) {
+[[nodiscard]] static bool check_kind(const struct options *o, struct settings *s, const char *kept_set,
+                                     struct error *err) {
   if (!kept_set != !s->plain_set)
     return error_set(err, ERR_BadValue,
                      "%s contains %s, which cannot start with --shards %d. Omit the option, or choose another "
@@ -118,7 +120,7 @@ static bool check_kind(const struct options *o, struct settings *s, const char *
 }
 
 // Completes the settings from the folder's cluster, and sets s->former.
-static bool check_shape(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
+[[nodiscard]] static bool check_shape(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
   struct cluster_shape kept;
   if (!shape_read(a, s->data, &kept)) {
     s->inferred = shape_infer(a, s->data, &kept);
@@ -153,7 +155,7 @@ bool settings_keep_shape(const struct settings *s, struct error *err) {
 }
 
 // Takes one range for each run of shards without skipped ports.
-static bool take_ports_at(const struct settings *s, int port, struct error *err) {
+[[nodiscard]] static bool take_ports_at(const struct settings *s, int port, struct error *err) {
   int first = port - settings_ports_below(s), n = settings_ports(s) - s->shards * s->members;
   for (int i = 1; i <= s->shards; i++, n += s->members) {
     if (!s->skipped[i]) continue;
@@ -164,7 +166,7 @@ static bool take_ports_at(const struct settings *s, int port, struct error *err)
   return ports_take(first, n, err);
 }
 
-static bool take_ports(struct settings *s, struct error *err) {
+[[nodiscard]] static bool take_ports(struct settings *s, struct error *err) {
   int below = settings_ports_below(s), former_port = s->former.port;
   struct error taken;
   if (!s->port && former_port > below && take_ports_at(s, former_port, &taken)) {
@@ -212,7 +214,8 @@ bool settings_failover_time(const struct options *o, int64_t *ms, struct error *
          error_set(err, ERR_BadValue, "--failoverTime must be a time from 1s to 10m, such as 10s, and not '%s'.", text);
 }
 
-static bool read_advertised_host(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
+[[nodiscard]] static bool read_advertised_host(struct arena *a, const struct options *o, struct settings *s,
+                                               struct error *err) {
   const char *given = options_string(o, "advertise", NULL);
   if (!given) return true;
   if (!s->plain_set && !options_has(o, "replSet"))

@@ -44,9 +44,9 @@ struct settings {
 };
 
 // Checks everything, makes the folder, takes it and the ports. err says what to do.
-bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
+[[nodiscard]] bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
 // Reads --failoverTime, and sets *ms to 0 if it is absent. Fails with BadValue.
-bool settings_failover_time(const struct options *o, int64_t *ms, struct error *err);
+[[nodiscard]] bool settings_failover_time(const struct options *o, int64_t *ms, struct error *err);
 // Returns the number of daemons, each of which uses one port.
 int settings_ports(const struct settings *s);
 // Returns the number of those ports that are below s->port.
@@ -58,8 +58,8 @@ static inline struct cluster_shape settings_shape(const struct settings *s) {
 // Returns the port of the first member of a shard. The shards are numbered from 1.
 int settings_shard_port(const struct settings *s, int number);
 // Sets and stores the number of ports that are left out before the next shard.
-bool settings_skip_ports(struct settings *s, int n, struct error *err);
+[[nodiscard]] bool settings_skip_ports(struct settings *s, int n, struct error *err);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.
-bool settings_keep_shape(const struct settings *s, struct error *err);
+[[nodiscard]] bool settings_keep_shape(const struct settings *s, struct error *err);
 
 #endif

@@ -23,6 +23,6 @@ bool shape_infer(struct arena *a, const char *folder, struct cluster_shape *shap
 // must start on a full disk too.
 [[nodiscard]] bool shape_write(const struct cluster_shape *shape, bool durable);
 // Checks that a plain set can have this name, which also names its files and its targets. Fails with BadValue.
-bool shape_check_set_name(const char *name, struct error *err);
+[[nodiscard]] bool shape_check_set_name(const char *name, struct error *err);
 
 #endif

@@ -15,8 +15,8 @@
 
 enum { START_MS = 60000, CALL_MS = 10000, POLL_MS = 20 };
 
-static bool call_fleet(struct operation *op, void *fleet, const char *name, const char *db, const bson_t *body,
-                       const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_fleet(struct operation *op, void *fleet, const char *name, const char *db,
+                                     const bson_t *body, const bson_t **reply, struct error *err) {
   struct fleet *f = fleet;
   // An administrative command can move a whole database, so it needs more time than a query.
   if (!name && !strcmp(db, "admin") && !doc_has(body, "aggregate")) return router_call(op, f, body, reply, err);
@@ -36,7 +36,7 @@ bool shards_command(struct operation *op, const struct cluster_access *c, const 
 
 // --- adding ---
 
-static bool await_primary(struct operation *op, struct fleet *f, struct set *set, struct error *err) {
+[[nodiscard]] static bool await_primary(struct operation *op, struct fleet *f, struct set *set, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + START_MS;
   while (!(set->leader = set_leader(op, f, set))) {
     for (struct member *m = NULL; (m = fleet_next(f, m, set));) {
@@ -92,8 +92,9 @@ static void hurry_deletions(struct operation *op, const struct cluster_access *c
 }
 
 // Runs {<command>: name, <to_field>: another shard} for each name in the array `list` of removeShard's reply.
-static bool move_each(struct operation *op, const struct cluster_access *c, const bson_t *status, const char *list,
-                      const char *command, const char *to_field, const char *to, struct error *err) {
+[[nodiscard]] static bool move_each(struct operation *op, const struct cluster_access *c, const bson_t *status,
+                                    const char *list, const char *command, const char *to_field, const char *to,
+                                    struct error *err) {
   const char *name;
   for (struct array_reader names = array_at(status, list); array_next_str(&names, &name);) {
     const bson_t *result;
@@ -108,8 +109,9 @@ static bool move_each(struct operation *op, const struct cluster_access *c, cons
 }
 
 // Moves the data that the balancer does not move, once the balancer has moved all chunks.
-static bool help_draining(struct operation *op, const struct cluster_access *c, const char *name, const bson_t *status,
-                          const bson_t *remaining, bool stalled, struct error *err) {
+[[nodiscard]] static bool help_draining(struct operation *op, const struct cluster_access *c, const char *name,
+                                        const bson_t *status, const bson_t *remaining, bool stalled,
+                                        struct error *err) {
   const bson_t *shards;
   const char *to = NULL;
   bson_t row;
@@ -170,7 +172,7 @@ struct removal {
 };
 
 // Checks that the config servers, the shard and a destination for its data can elect primaries.
-static bool check_removal(struct operation *op, const struct removal *x, struct error *err) {
+[[nodiscard]] static bool check_removal(struct operation *op, const struct removal *x, struct error *err) {
   struct fleet *f = x->fleet;
   const struct roster *r = check_look(op, f);
   bool others = false;
@@ -186,7 +188,7 @@ static bool check_removal(struct operation *op, const struct removal *x, struct 
   return !others; // removeShard rejects the last shard
 }
 
-static bool drain_step(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool drain_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct removal *x = ctx;
   struct fleet *f = x->fleet;
   bson_t *step = arena_bson(op->arena);

@@ -13,10 +13,10 @@ enum start_outcome {
 };
 
 // Waits for the member's current process, and meanwhile shows the progress of all members. Sets `err` for START_FAILED.
-enum start_outcome member_wait_for_start(struct operation *op, const struct member *m, int64_t limit_ms,
-                                         struct error *err);
+[[nodiscard]] enum start_outcome member_wait_for_start(struct operation *op, const struct member *m, int64_t limit_ms,
+                                                       struct error *err);
 // Waits until the daemon responds. Fails if it exits, or after a minute without progress.
-bool member_await(struct operation *op, const struct member *m, struct error *err);
+[[nodiscard]] bool member_await(struct operation *op, const struct member *m, struct error *err);
 // Returns a sentence about the work of a starting member, or NULL if it reports none. Does not yield.
 const char *member_progress_text(struct arena *a, const struct member *m);
 

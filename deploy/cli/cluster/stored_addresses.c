@@ -41,7 +41,7 @@ static bool stores_current(struct operation *op, struct set *store, const char *
 
 // Reads the timestamp of the member's last applied write. Unlike a write concern, this also works for an arbiter. A
 // delayed member counts as having applied everything, because its delay may last for hours.
-static bool read_applied(struct operation *op, const struct member *m, uint64_t *ts, struct error *err) {
+[[nodiscard]] static bool read_applied(struct operation *op, const struct member *m, uint64_t *ts, struct error *err) {
   const bson_t *hello;
   bson_iter_t top, found;
   uint32_t seconds = 0, increment = 0;
@@ -58,7 +58,7 @@ static bool has_identity(struct operation *op, struct member *m) {
 }
 
 // A member contacts the stored config servers as soon as it starts.
-static bool await_applied(struct operation *op, const struct member *primary, struct error *err) {
+[[nodiscard]] static bool await_applied(struct operation *op, const struct member *primary, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + CALL_MS;
   uint64_t wanted, applied;
   if (!read_applied(op, primary, &wanted, err)) return false;

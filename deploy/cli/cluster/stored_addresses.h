@@ -7,8 +7,8 @@
 #include "deploy/cli/cluster/fleet.h"
 
 // Stores the config servers' address in the shard's identity, and waits until the launcher's members have applied it.
-bool stored_update_identity(struct operation *op, struct set *shard, struct error *err);
+[[nodiscard]] bool stored_update_identity(struct operation *op, struct set *shard, struct error *err);
 // Stores the shard's address in config.shards.
-bool stored_update_shard(struct operation *op, struct set *shard, struct error *err);
+[[nodiscard]] bool stored_update_shard(struct operation *op, struct set *shard, struct error *err);
 
 #endif

@@ -60,7 +60,7 @@ static void restore_from_command(struct restoration *r, const char *folder) {
   if (faults) restore(r, "setParameter", arena_printf(a, "enableTestCommands=%s", faults));
 }
 
-static bool restore_options(struct restoration *r, const char *folder, struct error *err) {
+[[nodiscard]] static bool restore_options(struct restoration *r, const char *folder, struct error *err) {
   static const struct option_group *const groups[] = {&config_group, &cluster_group, NULL};
   struct arena *a = r->line->arena;
   char *path = arena_printf(a, "%s/" STORED_SETTINGS_FILE, folder);
@@ -85,7 +85,7 @@ static bool trusts_system(const struct options *o) {
   return false;
 }
 
-static bool restore_tls(struct restoration *r, const char *folder, bool forgets, struct error *err) {
+[[nodiscard]] static bool restore_tls(struct restoration *r, const char *folder, bool forgets, struct error *err) {
   struct arena *a = r->line->arena;
   const char *mode = options_string(r->line->options, "tlsMode", NULL);
   if ((mode && (forgets || !strcmp(mode, "disabled"))) ||

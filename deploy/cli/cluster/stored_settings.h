@@ -10,8 +10,8 @@
 
 // Adds the stored options that the user has not overridden to `line`, and prints them. With --forgetSettings, it adds
 // none, but fails if the cluster would lose TLS without an explicit --tlsMode. Does nothing if `folder` is NULL.
-bool stored_settings_restore(struct command_line *line, const char *folder, struct error *err);
+[[nodiscard]] bool stored_settings_restore(struct command_line *line, const char *folder, struct error *err);
 // Stores the options in the working directory.
-bool stored_settings_write(struct arena *a, const struct options *o, struct error *err);
+[[nodiscard]] bool stored_settings_write(struct arena *a, const struct options *o, struct error *err);
 
 #endif

@@ -13,7 +13,7 @@ struct replies {
   const bson_t *config;   // NULL if the member has no data
 };
 
-static bool ask(struct operation *op, const struct member *m, struct replies *out, struct error *err) {
+[[nodiscard]] static bool ask(struct operation *op, const struct member *m, struct replies *out, struct error *err) {
   int64_t timeout_ms = m->external ? OTHER_CALL_MS : OWN_CALL_MS;
   const bson_t *reply;
   bson_t config;

@@ -12,6 +12,6 @@ struct survey_result {
 // Adopts the newest configuration that the launcher's running members or the external members have (membership.h). Sets
 // `listed_as` and `empty` of the launcher's members, and `silent` of the external ones. The result is in op's arena.
 // May yield.
-bool survey_set(struct operation *op, struct set *set, struct survey_result *out, struct error *err);
+[[nodiscard]] bool survey_set(struct operation *op, struct set *set, struct survey_result *out, struct error *err);
 
 #endif

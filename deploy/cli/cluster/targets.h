@@ -10,7 +10,8 @@ struct targets {
 };
 
 // Finds the daemons that `what` names, or all daemons if it is NULL. Fails with BadValue if there are none.
-bool targets_find(struct operation *op, struct fleet *f, const char *what, struct targets *out, struct error *err);
+[[nodiscard]] bool targets_find(struct operation *op, struct fleet *f, const char *what, struct targets *out,
+                                struct error *err);
 // Returns the names, separated by commas.
 const char *targets_text(struct arena *a, const struct targets *t);
 // Appends the array `names`.

@@ -19,7 +19,7 @@ bool topology_reject_option(const struct command_line *line, const char *name, s
   return !s || !options_has(line->options, name) || error_set(err, ERR_BadValue, NEEDS_ROUTER, s->place);
 }
 
-static bool check_plain_options(const struct command_line *line, struct error *err) {
+[[nodiscard]] static bool check_plain_options(const struct command_line *line, struct error *err) {
   for (const char *const *name = router_options; *name; name++)
     if (!topology_reject_option(line, *name, err)) return false;
   if (line->rules.n) return error_set(err, ERR_BadValue, NEEDS_ROUTER, "A shard key rule");

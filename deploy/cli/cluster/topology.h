@@ -8,12 +8,12 @@
 
 // Makes --shards 0 the default if `folder` contains a plain set. `folder` is NULL for a temporary cluster. For a plain
 // set, fails with BadValue if an option needs a router or if --replSet is not a valid name.
-bool topology_select(struct command_line *line, const char *folder, struct error *err);
+[[nodiscard]] bool topology_select(struct command_line *line, const char *folder, struct error *err);
 // Returns true if the options describe a plain set.
 bool topology_is_plain(const struct options *o);
 // Fails with IllegalOperation if the control request of this name needs a router.
-bool topology_check_plain_request(const char *name, struct error *err);
+[[nodiscard]] bool topology_check_plain_request(const char *name, struct error *err);
 // Fails with BadValue if the option is in force. The message names the option's place, and says that it needs a router.
-bool topology_reject_option(const struct command_line *line, const char *name, struct error *err);
+[[nodiscard]] bool topology_reject_option(const struct command_line *line, const char *name, struct error *err);
 
 #endif

@@ -118,7 +118,7 @@ static bool needs_first_pass(const struct dump *d) {
   return false;
 }
 
-static bool read_first_pass(struct analysis *x, struct error *err) {
+[[nodiscard]] static bool read_first_pass(struct analysis *x, struct error *err) {
   for (size_t i = 0; i < x->n_dumps; i++) {
     struct dump *d = x->current = x->dumps[i];
     if (d->pipe || !needs_first_pass(d)) continue;
@@ -130,7 +130,7 @@ static bool read_first_pass(struct analysis *x, struct error *err) {
 }
 
 // A pipe comes first, because it may contain a profile, and because its writer is waiting.
-static bool read_documents(struct analysis *x, bool from_pipes, struct error *err) {
+[[nodiscard]] static bool read_documents(struct analysis *x, bool from_pipes, struct error *err) {
   for (size_t i = 0; i < x->n_dumps; i++) {
     x->current = x->dumps[i];
     if ((x->current->pipe != NULL) != from_pipes) continue;
@@ -165,7 +165,7 @@ static void adopt_buckets(struct analysis *x, const struct dump_collection *c) {
   buckets->metadata = collection->metadata;
 }
 
-static bool open_dumps(struct analysis *x, const char *const *paths, struct error *err) {
+[[nodiscard]] static bool open_dumps(struct analysis *x, const char *const *paths, struct error *err) {
   size_t cap = 0;
   bool has_files = false;
   for (size_t i = 0; paths[i]; i++) {
@@ -183,7 +183,7 @@ static bool open_dumps(struct analysis *x, const char *const *paths, struct erro
 // --- the queries ---
 
 // Reads the logs and the profiles. A second call replaces the results of the first.
-static bool read_queries(struct analysis *x, const char *const *paths, struct error *err) {
+[[nodiscard]] static bool read_queries(struct analysis *x, const char *const *paths, struct error *err) {
   if (x->queries) queries_free_examples(x->queries);
   x->plan->queries = x->queries = queries_new(x->arena);
   x->sources = (struct query_sources){x->queries, x->scratch, x->files, &x->progress, x->dumped_files, &x->hidden_bias};
@@ -206,7 +206,7 @@ static bool has_renamed_definition(const struct analysis *x, const struct dumped
          !map_gets(x->queries->collations, name->queried_as);
 }
 
-static bool match_names(struct analysis *x, const char *const *query_paths, struct error *err) {
+[[nodiscard]] static bool match_names(struct analysis *x, const char *const *query_paths, struct error *err) {
   struct dumped_name **names = arena_alloc(x->arena, x->n_members * sizeof(struct dumped_name *));
   size_t n = 0;
   bool must_reread = false, has_pipe = false;
@@ -227,7 +227,7 @@ static bool match_names(struct analysis *x, const char *const *query_paths, stru
 
 // --- the analysis ---
 
-static bool register_member(struct analysis *x, struct member *m, struct error *err) {
+[[nodiscard]] static bool register_member(struct analysis *x, struct member *m, struct error *err) {
   const struct dump_collection *c = m->name.collection;
   const char *ns = m->name.ns;
   struct queried_collection *queries = queries_find(x->queries, m->name.queried_as);
@@ -256,7 +256,8 @@ static void study_queried_collections(struct analysis *x) {
   }
 }
 
-static bool run(struct analysis *x, const char *const *dumps, const char *const *query_paths, struct error *err) {
+[[nodiscard]] static bool run(struct analysis *x, const char *const *dumps, const char *const *query_paths,
+                              struct error *err) {
   if (!open_dumps(x, dumps, err) || !read_queries(x, query_paths, err) || !match_names(x, query_paths, err))
     return false;
   for (size_t i = 0; i < x->n_members; i++) {

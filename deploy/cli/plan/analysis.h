@@ -6,6 +6,7 @@
 
 // The caller sets the plan's arena and settings. The lists of paths end with NULL. After a failure, the plan is
 // incomplete and must not be reported.
-bool plan_analyze(struct plan *p, const char *const *dumps, const char *const *query_files, struct error *err);
+[[nodiscard]] bool plan_analyze(struct plan *p, const char *const *dumps, const char *const *query_files,
+                                struct error *err);
 
 #endif

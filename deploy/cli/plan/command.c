@@ -27,7 +27,7 @@ struct outputs {
 
 // --- options ---
 
-static bool read_shards(const char *text, struct plan_settings *s, struct error *err) {
+[[nodiscard]] static bool read_shards(const char *text, struct plan_settings *s, struct error *err) {
   for (const char *at = text;; at++) {
     char *end;
     long n = strtol(at, &end, 10);
@@ -40,14 +40,14 @@ static bool read_shards(const char *text, struct plan_settings *s, struct error 
   }
 }
 
-static bool read_growth(const char *text, double *growth, struct error *err) {
+[[nodiscard]] static bool read_growth(const char *text, double *growth, struct error *err) {
   char *end;
   *growth = strtod(text, &end);
   return (!*end && *growth >= 1 && *growth <= MAX_GROWTH) ||
          error_set(err, ERR_BadValue, "--growth: '%s' must be a factor from 1 to 1000000, such as 2.5.", text);
 }
 
-static bool read_settings(const struct command_line *line, struct plan_settings *s, struct error *err) {
+[[nodiscard]] static bool read_settings(const struct command_line *line, struct plan_settings *s, struct error *err) {
   *s = (struct plan_settings){.chunk_bytes = (int64_t)options_int(line->options, "chunkSize", DEFAULT_CHUNK_MB) << 20,
                               .shows_values = options_has(line->options, "showValues"),
                               .has_given_shards = options_has(line->options, "shards"),
@@ -67,7 +67,7 @@ static const char **read_paths(const struct command_line *line, const char *name
   return paths_expand(line->arena, paths);
 }
 
-static bool read_outputs(const struct command_line *line, struct outputs *outputs, struct error *err) {
+[[nodiscard]] static bool read_outputs(const struct command_line *line, struct outputs *outputs, struct error *err) {
   *outputs = (struct outputs){.as_json = options_has(line->options, "json")};
   if (!report_check_extensions(line, err)) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "script", s));) {
@@ -91,7 +91,7 @@ static bool is_report(const char *path, const struct report_settings *report) {
   return false;
 }
 
-static bool check_outputs_differ(const struct outputs *outputs, struct error *err) {
+[[nodiscard]] static bool check_outputs_differ(const struct outputs *outputs, struct error *err) {
   const struct output_file *script = &outputs->script, *keys = &outputs->report.keys;
   if (is_report(script->path, &outputs->report) || is_same_file(script->path, keys))
     return error_set(err, ERR_BadValue, "--script: %s is also another output. Choose another file.", script->shown);
@@ -100,7 +100,8 @@ static bool check_outputs_differ(const struct outputs *outputs, struct error *er
 }
 
 // An export and a report can both end with .json.
-static bool check_inputs_survive(const char *const *paths, const struct outputs *outputs, struct error *err) {
+[[nodiscard]] static bool check_inputs_survive(const char *const *paths, const struct outputs *outputs,
+                                               struct error *err) {
   for (; *paths; paths++) {
     if (is_same_file(*paths, &outputs->script))
       return error_set(err, ERR_BadValue, "--script: %s is also an input. Choose another file.", *paths);
@@ -128,11 +129,12 @@ static void print_report(const void *report, FILE *file) {
   move_to_file(&text, file);
 }
 
-static bool write_report(const struct plan *p, const struct output_file *file, struct error *err) {
+[[nodiscard]] static bool write_report(const struct plan *p, const struct output_file *file, struct error *err) {
   return publish_stream(p->arena, file, print_report, &(struct full_report){p, file->format}, err);
 }
 
-static bool write_script(const struct plan *p, const struct output_file *file, struct buf *said, struct error *err) {
+[[nodiscard]] static bool write_script(const struct plan *p, const struct output_file *file, struct buf *said,
+                                       struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   size_t changed = plan_format_script(p, &text);
   const char *name = text_plain(p->arena, file->shown);
@@ -196,7 +198,8 @@ static int conclude(struct plan *p, const struct outputs *outputs) {
   return code;
 }
 
-static bool check_inputs(const char *const *dumps, const char *const *queries, int from_stdin, struct error *err) {
+[[nodiscard]] static bool check_inputs(const char *const *dumps, const char *const *queries, int from_stdin,
+                                       struct error *err) {
   if (!*dumps && !*queries)
     return error_set(err, ERR_BadValue, "shardlet plan needs --dump, --queries or both. See 'shardlet plan --help'.");
   if (from_stdin > 1) return error_set(err, ERR_BadValue, "Only one input can come from standard input.");
@@ -205,7 +208,7 @@ static bool check_inputs(const char *const *dumps, const char *const *queries, i
                    "Standard input is a terminal. Pipe the input, as in: mongodump --archive | shardlet plan --dump -");
 }
 
-static bool prepare_rehearsal(const struct command_line *line, struct plan *p, struct error *err) {
+[[nodiscard]] static bool prepare_rehearsal(const struct command_line *line, struct plan *p, struct error *err) {
   if (!options_has(line->options, "try"))
     return !options_has(line->options, "trySize") || error_set(err, ERR_BadValue, "--trySize needs --try.");
   if (!options_has(line->options, "dump"))

@@ -7,7 +7,7 @@
 #include "deploy/cli/test/report.h"
 
 // Creates or updates the file. A number of shards that the file already has is replaced only if the user gave --shards.
-bool saved_keys_write(const struct plan *p, const struct output_file *file, struct error *err);
+[[nodiscard]] bool saved_keys_write(const struct plan *p, const struct output_file *file, struct error *err);
 // Appends the message that leads the user to the tests. `file` has no path if the keys were not saved.
 void saved_keys_announce(const struct plan *p, const struct output_file *file, struct buf *out);
 

@@ -52,11 +52,11 @@ static const bson_t *with_dollars(struct arena *a, const bson_t *doc) {
   return copy;
 }
 
-static const void *not_a_report(const struct setting *s, const char *why, struct error *err) {
+[[nodiscard]] static const void *not_a_report(const struct setting *s, const char *why, struct error *err) {
   return error_null(err, ERR_BadValue, "%s: %s is not a JSON report of shardlet: %s.", s->place, s->text, why);
 }
 
-static const bson_t *parse(struct arena *a, const struct setting *s, struct error *err) {
+[[nodiscard]] static const bson_t *parse(struct arena *a, const struct setting *s, struct error *err) {
   bson_error_t bad;
   struct error why;
   const char *text = text_file_read(a, s->text, TEXT_PLAIN, &why);

@@ -9,7 +9,7 @@ struct baseline;
 enum { BASELINE_VERSION = 4 };
 
 // Reads the file that the setting names into the arena. Returns NULL and sets BadValue if it is not a report.
-const struct baseline *baseline_read(struct arena *a, const struct setting *s, struct error *err);
+[[nodiscard]] const struct baseline *baseline_read(struct arena *a, const struct setting *s, struct error *err);
 const struct baseline *baseline_of(struct arena *a, const bson_t *report);
 const bson_t *baseline_spares(const struct baseline *b);      // Returns the array for the router's setting `spares`.
 void baseline_append_version(bson_t *report, bool plain_set); // Appends `baselineVersion` and `kinds`.

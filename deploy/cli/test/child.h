@@ -9,7 +9,7 @@
 enum { EXIT_CANNOT_EXECUTE = 126, EXIT_NOT_FOUND = 127, EXIT_SIGNAL_BASE = 128 }; // as in a shell
 
 // Returns 0 if the program can be executed, as found through PATH. Otherwise sets *err and returns the exit code.
-int child_check_program(struct arena *a, const char *program, struct error *err);
+[[nodiscard]] int child_check_program(struct arena *a, const char *program, struct error *err);
 
 // Returns true for SIGHUP if the program was started with nohup, so that it must not catch the signal.
 bool signal_is_ignored_by_nohup(int number);

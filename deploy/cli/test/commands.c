@@ -27,7 +27,7 @@ const bson_t *request_through_launcher(struct arena *a, const char *folder, bson
   return doc_validate(data, len, err) ? arena_bson_view(a, data, len) : NULL;
 }
 
-static const bson_t *send_request(const struct command_line *line, bson_t *request, struct error *err) {
+[[nodiscard]] static const bson_t *send_request(const struct command_line *line, bson_t *request, struct error *err) {
   struct arena *a = line->arena;
   struct uri uri;
   if (!locate_bypasses_launcher(line)) {

@@ -9,6 +9,7 @@ int command_report(const char *name, struct command_line *line);
 int command_between_tests(const char *name, struct command_line *line); // label, reset and expire
 
 // Sends a request for a router command to the launcher in `folder`. Returns the router's result, or NULL after an error.
-const bson_t *request_through_launcher(struct arena *a, const char *folder, bson_t *request, struct error *err);
+[[nodiscard]] const bson_t *request_through_launcher(struct arena *a, const char *folder, bson_t *request,
+                                                     struct error *err);
 
 #endif

@@ -4,7 +4,8 @@
 
 #include "deploy/cli/test/test_cluster.h"
 
-bool environment_check(const struct command_line *line, struct error *err); // Validates the values of --env.
+[[nodiscard]] bool environment_check(const struct command_line *line,
+                                     struct error *err); // Validates the values of --env.
 void environment_set(const struct command_line *line, const struct test_cluster *cluster); // Changes this process.
 
 char **environment_copy(struct arena *a);

@@ -49,7 +49,7 @@ static size_t before_comments(const char *text, size_t end) {
   return end;
 }
 
-static bool cannot_update(const struct output_file *file, const char *why, struct error *err) {
+[[nodiscard]] static bool cannot_update(const struct output_file *file, const char *why, struct error *err) {
   return error_set(err, ERR_BadValue, "--saveKeys: cannot update %s, because %s. Choose another file.", file->shown,
                    why);
 }
@@ -87,8 +87,8 @@ static void collect_comments(const struct yaml_text *y, struct existing *e) {
   }
 }
 
-static bool find_rules(const struct output_file *file, const struct yaml_text *y, struct existing *e,
-                       struct error *err) {
+[[nodiscard]] static bool find_rules(const struct output_file *file, const struct yaml_text *y, struct existing *e,
+                                     struct error *err) {
   const yaml_node_t *root = y->root;
   bool found = false;
   if (root->type != YAML_MAPPING_NODE || root->data.mapping.style == YAML_FLOW_MAPPING_STYLE || root->start_mark.column)
@@ -116,7 +116,8 @@ static bool has_lone_carriage_return(const char *text) {
   return false;
 }
 
-static bool read_existing(struct arena *a, const struct output_file *file, struct existing *e, struct error *err) {
+[[nodiscard]] static bool read_existing(struct arena *a, const struct output_file *file, struct existing *e,
+                                        struct error *err) {
   struct yaml_text y = {.arena = a, .name = arena_printf(a, "--saveKeys: %s", file->shown), .is_file = true};
   struct stat about;
   size_t len = 0;

@@ -7,10 +7,11 @@
 #include "deploy/cli/test/report.h"
 
 // Appends the file's new contents to `out`. Fails with BadValue if the existing file cannot be updated.
-bool keys_file_format(struct arena *a, const struct output_file *file, const struct collection_summary *collections,
-                      size_t n, struct buf *out, struct error *err);
+[[nodiscard]] bool keys_file_format(struct arena *a, const struct output_file *file,
+                                    const struct collection_summary *collections, size_t n, struct buf *out,
+                                    struct error *err);
 // Sets the option `shards` in the result of keys_file_format(). Keeps an existing value unless `replaces` is true.
-bool keys_file_set_shards(struct arena *a, const struct output_file *file, size_t shards, bool replaces,
-                          struct buf *contents, struct error *err);
+[[nodiscard]] bool keys_file_set_shards(struct arena *a, const struct output_file *file, size_t shards, bool replaces,
+                                        struct buf *contents, struct error *err);
 
 #endif

@@ -9,8 +9,8 @@ bool methods_fail_operations(const struct options *o) {
 }
 
 // Fails if one of the options is in force. `reason` follows the option's place in the message.
-static bool reject_options(const struct command_line *line, const char *const *names, const char *reason,
-                           struct error *err) {
+[[nodiscard]] static bool reject_options(const struct command_line *line, const char *const *names, const char *reason,
+                                         struct error *err) {
   for (; *names; names++) {
     const struct setting *s = command_line_next(line, *names, NULL);
     if (s && options_has(line->options, *names)) return error_set(err, ERR_BadValue, "%s %s", s->place, reason);
@@ -18,7 +18,7 @@ static bool reject_options(const struct command_line *line, const char *const *n
   return true;
 }
 
-static bool check_combination(const struct command_line *line, struct error *err) {
+[[nodiscard]] static bool check_combination(const struct command_line *line, struct error *err) {
   static const char *const of_outage[] = {"check", "recoveryTime", NULL};
   static const char *const chaos[] = {"chaos", NULL};
   static const char *const other_methods[] = {"chaos", "errors", NULL};

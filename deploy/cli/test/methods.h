@@ -8,6 +8,6 @@
 bool methods_fail_operations(const struct options *o);
 // Fails with BadValue if the options contradict each other. With --errors or --outage, it makes a plain set of one member
 // the default, unless an option asks for shards or the data directory already has a cluster.
-bool methods_select(struct command_line *line, struct error *err);
+[[nodiscard]] bool methods_select(struct command_line *line, struct error *err);
 
 #endif

@@ -88,7 +88,8 @@ static void adopt_protections(struct arena *a, const struct options *mongod, str
     options_set(cluster, "noscripting", "true");
 }
 
-static bool read_settings(struct test_cluster *c, const struct options *mongod, char **argv, struct error *err) {
+[[nodiscard]] static bool read_settings(struct test_cluster *c, const struct options *mongod, char **argv,
+                                        struct error *err) {
   struct arena *a = c->arena;
   size_t len;
   const char *data = file_contents(a, arena_printf(a, "%s/%s", c->run, settings_file), &len);
@@ -169,8 +170,8 @@ static int64_t election_ms(const struct options *o, int64_t failover_ms) {
 }
 
 // Replaces this process with one mongod, which the suite initiates itself. Returns false after an error.
-static bool become_mongod(const struct test_cluster *c, const struct options *mongod, int argc, char **argv,
-                          struct error *err) {
+[[nodiscard]] static bool become_mongod(const struct test_cluster *c, const struct options *mongod, int argc,
+                                        char **argv, struct error *err) {
   enum { OWN_WORDS = 12 };
   struct arena *a = c->arena;
   const struct options *o = c->options;

@@ -13,7 +13,8 @@
 #define CRASH_ADVICE "A correct program may see an error here, so look for a crash or a hang."
 
 // Replaces the run's directory with one that contains only the shardletConfigure command.
-bool plain_members_write_settings(struct arena *a, const char *run, const bson_t *configure, struct error *err);
+[[nodiscard]] bool plain_members_write_settings(struct arena *a, const char *run, const bson_t *configure,
+                                                struct error *err);
 // Names that directory and its settings in the environment, for the members that this process starts.
 void plain_members_use_settings(struct arena *a, const char *run);
 // Returns true if the chaos kind `crashes` has killed this process. `status` is the result of waitpid().

@@ -14,13 +14,14 @@ enum report_printing {
 };
 
 // Writes a file, and keeps its old contents if the disk is full.
-bool publish_file(struct arena *a, const struct output_file *file, const struct buf *text, struct error *err);
+[[nodiscard]] bool publish_file(struct arena *a, const struct output_file *file, const struct buf *text,
+                                struct error *err);
 // Does the same for a text that is too large for memory. `print` may be called twice, and it can ignore write errors.
 typedef void (*print_fn)(const void *ctx, FILE *out);
-bool publish_stream(struct arena *a, const struct output_file *file, print_fn print, const void *ctx,
-                    struct error *err);
+[[nodiscard]] bool publish_stream(struct arena *a, const struct output_file *file, print_fn print, const void *ctx,
+                                  struct error *err);
 // Checks before a run that the file of --saveKeys can be updated.
-bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);
+[[nodiscard]] bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);
 // Publishes the reply of shardletReport. Returns 1 if it fails the run or a file cannot be written, otherwise 0.
 [[nodiscard]] int publish_report(struct arena *a, const bson_t *reply, const struct report_settings *s,
                                  enum report_printing printing);

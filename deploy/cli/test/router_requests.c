@@ -33,8 +33,8 @@ const bson_t *router_result(struct arena *a, const bson_t *reply) {
   return DOC_WITHOUT(a, reply, "ok", "operationTime", "$clusterTime", "$configTime", "$topologyTime");
 }
 
-static bool call_plain_set(struct operation *op, struct set *set, const bson_t *body, const bson_t **result,
-                           struct error *err) {
+[[nodiscard]] static bool call_plain_set(struct operation *op, struct set *set, const bson_t *body,
+                                         const bson_t **result, struct error *err) {
   struct primary_call call = {.body = body, .timeout_ms = ROUTER_REQUEST_MS};
   if (!primary_call_run(op, set, &call, err)) return false;
   *result = router_result(op->arena, call.reply);
@@ -43,8 +43,8 @@ static bool call_plain_set(struct operation *op, struct set *set, const bson_t *
 
 // Runs a command on the first router that responds, or on the first such member of a plain set. The report needs no
 // primary, so it is available even if a suite has left the set without a majority.
-static bool call_any(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result,
-                     struct error *err) {
+[[nodiscard]] static bool call_any(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result,
+                                   struct error *err) {
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = ROUTER_REQUEST_MS};
   const char *daemon = f->routers ? "router" : "member";
   (void)error_set(err, ERR_HostUnreachable, "No %s is running. '%s' restarts a %s that has exited.", daemon,
@@ -66,7 +66,8 @@ bool router_call(struct operation *op, struct fleet *f, const bson_t *body, cons
   return f->routers ? call_any(op, f, body, result, err) : call_plain_set(op, f->entry, body, result, err);
 }
 
-static bool stop_chaos(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
+[[nodiscard]] static bool stop_chaos(struct operation *op, struct fleet *f, const bson_t **in_force,
+                                     struct error *err) {
   bson_t *command = ARENA_BCON(op->arena, "shardletConfigure", BCON_INT32(1), "chaos", "[", "]");
   return call_any(op, f, command, in_force, err);
 }

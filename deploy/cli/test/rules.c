@@ -43,7 +43,8 @@ static bool is_plain_with_typography(const yaml_node_t *node, const char *name) 
   return false;
 }
 
-static bool add_key_field(const struct yaml_text *y, const yaml_node_pair_t *pair, bson_t *key, struct error *err) {
+[[nodiscard]] static bool add_key_field(const struct yaml_text *y, const yaml_node_pair_t *pair, bson_t *key,
+                                        struct error *err) {
   const yaml_node_t *name_node = yaml_text_node(y, pair->key);
   const char *name = yaml_text_scalar(name_node), *value = yaml_text_scalar(yaml_text_node(y, pair->value));
   const char *place = yaml_text_place(y, name_node), *colon = name ? strrchr(name, ':') : NULL;
@@ -63,7 +64,7 @@ static bool add_key_field(const struct yaml_text *y, const yaml_node_pair_t *pai
                    name, value && *value ? arena_printf(y->arena, ", not '%s'", value) : "");
 }
 
-static bool read_key(const struct yaml_text *y, const yaml_node_t *node, bson_t *key, struct error *err) {
+[[nodiscard]] static bool read_key(const struct yaml_text *y, const yaml_node_t *node, bson_t *key, struct error *err) {
   struct shard_key parsed;
   struct error why;
   const char *place = node ? yaml_text_place(y, node) : y->name;
@@ -77,8 +78,8 @@ static bool read_key(const struct yaml_text *y, const yaml_node_t *node, bson_t 
   return shard_key_parse(y->arena, key, &parsed, &why) || error_set(err, ERR_BadValue, "%s: %s", place, why.message);
 }
 
-static bool add_rule(struct shard_rules *rules, const char *pattern, const char *place, const struct yaml_text *y,
-                     const yaml_node_t *key_node, struct error *err) {
+[[nodiscard]] static bool add_rule(struct shard_rules *rules, const char *pattern, const char *place,
+                                   const struct yaml_text *y, const yaml_node_t *key_node, struct error *err) {
   const char *problem = pattern_problem(pattern);
   bson_t *key = arena_bson(y->arena);
   if (problem) return error_set(err, ERR_BadValue, "%s: '%s' is not a valid pattern: %s.", place, pattern, problem);
@@ -131,8 +132,8 @@ static void set_line(struct shard_rules *rules, size_t index, const yaml_node_t 
   if (index < rules->n) rules->all[index].line = node->start_mark.line;
 }
 
-static bool add_mapping_or_string(struct shard_rules *rules, const struct yaml_text *y, const yaml_node_t *node,
-                                  struct error *err) {
+[[nodiscard]] static bool add_mapping_or_string(struct shard_rules *rules, const struct yaml_text *y,
+                                                const yaml_node_t *node, struct error *err) {
   const char *text = yaml_text_scalar(node), *place = yaml_text_place(y, node);
   size_t n = rules->n;
   if (text) {

@@ -20,12 +20,14 @@ struct shard_rules {      // all zero when empty
 };
 
 // Adds a rule of the form `shop.orders={customerId: 1}`. Errors are BadValue and start with `place`.
-bool rules_add_text(struct arena *a, struct shard_rules *rules, const char *text, const char *place, struct error *err);
+[[nodiscard]] bool rules_add_text(struct arena *a, struct shard_rules *rules, const char *text, const char *place,
+                                  struct error *err);
 // Adds the rules of a mapping from patterns to keys, of a string in the form above, or of a list of either.
-bool rules_add_yaml(struct shard_rules *rules, const struct yaml_text *y, const yaml_node_t *node, struct error *err);
+[[nodiscard]] bool rules_add_yaml(struct shard_rules *rules, const struct yaml_text *y, const yaml_node_t *node,
+                                  struct error *err);
 // Adds a rule without a key, as an exception to the first rule that covers its pattern, or else as the last rule.
-bool rules_add_unsharded(struct arena *a, struct shard_rules *rules, const char *pattern, const char *place,
-                         struct error *err);
+[[nodiscard]] bool rules_add_unsharded(struct arena *a, struct shard_rules *rules, const char *pattern,
+                                       const char *place, struct error *err);
 bool rules_have_key(const struct shard_rules *rules);
 bool rules_pattern_is_valid(const char *pattern);
 // Returns whether an option of a configuration file holds rules.

@@ -27,7 +27,7 @@ const bson_t *test_cluster_status(const struct test_cluster *c);
 // errors, and waits only if no daemon that can write the report is running.
 void test_cluster_repair(const struct test_cluster *c, const bson_t *status);
 // Stops chaos and returns the report, or NULL after an error.
-const bson_t *test_cluster_report(const struct test_cluster *c, struct error *err);
+[[nodiscard]] const bson_t *test_cluster_report(const struct test_cluster *c, struct error *err);
 void test_cluster_stop(const struct test_cluster *c);
 
 #endif

@@ -49,7 +49,7 @@ static bool wants_report(const struct command_line *line) {
   return !topology_is_plain(line->options) || options_imply_recording(line);
 }
 
-static bool read_options(struct test_run *t, struct error *err) {
+[[nodiscard]] static bool read_options(struct test_run *t, struct error *err) {
   struct command_line *line = t->line;
   if (line->n_before_dashes || !line->n_words)
     return error_set(err, ERR_BadValue, "shardlet test: put the command after '--', as in: shardlet test -- npm test");

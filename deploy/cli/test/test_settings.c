@@ -33,8 +33,8 @@ static void add_once(const char **list, const char *word) {
   list[position_in(list, word)] = word;
 }
 
-static bool wrong_kind(struct arena *a, const struct setting *s, const char *word, const char *const *valid,
-                       struct error *err) {
+[[nodiscard]] static bool wrong_kind(struct arena *a, const struct setting *s, const char *word,
+                                     const char *const *valid, struct error *err) {
   const char *list = "";
   for (size_t i = 0; valid[i]; i++) list = arena_printf(a, "%s%s, ", list, valid[i]);
   return error_set(err, ERR_BadValue, "%s: '%s' is not one of the kinds that this option accepts: %sall.", s->place,
@@ -43,8 +43,8 @@ static bool wrong_kind(struct arena *a, const struct setting *s, const char *wor
 
 // Returns the kinds that an option names, as a list that ends with NULL. Returns NULL after an error. The word "all"
 // stands for every valid kind.
-static const char *const *read_kinds(const struct command_line *line, const char *name, const char *const *valid,
-                                     struct error *err) {
+[[nodiscard]] static const char *const *read_kinds(const struct command_line *line, const char *name,
+                                                   const char *const *valid, struct error *err) {
   struct arena *a = line->arena;
   const char **kinds = arena_zalloc(a, (position_in(valid, "") + 1) * sizeof *kinds);
   for (const struct setting *s = NULL; (s = command_line_next(line, name, s));) {
@@ -61,7 +61,7 @@ static const char *const *read_kinds(const struct command_line *line, const char
   return kinds;
 }
 
-static const char *const *read_rejected(const struct command_line *line, struct error *err) {
+[[nodiscard]] static const char *const *read_rejected(const struct command_line *line, struct error *err) {
   struct sentences names = {0};
   for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++)
     if (k->properties & KIND_REJECTABLE) sentences_add(line->arena, &names, k->name);
@@ -69,8 +69,8 @@ static const char *const *read_rejected(const struct command_line *line, struct 
 }
 
 // A group runs the faults that the cluster allows, but a kind that the user has named must not be ignored.
-static bool check_named_fault(const struct options *o, const struct setting *s, const struct fault_description *k,
-                              struct error *err) {
+[[nodiscard]] static bool check_named_fault(const struct options *o, const struct setting *s,
+                                            const struct fault_description *k, struct error *err) {
   long members = options_int(o, "members", FAILOVER_MEMBERS);
   if (topology_is_plain(o) && k->not_plain)
     return error_set(err, ERR_BadValue, "%s: the kind %s needs a sharded cluster. A plain replica set (--shards 0) %s.",
@@ -84,8 +84,8 @@ static bool check_named_fault(const struct options *o, const struct setting *s, 
 }
 
 // Adds the kinds for which one word of --chaos stands.
-static bool add_faults(const struct command_line *line, const struct setting *s, const char *word, const char **kinds,
-                       struct error *err) {
+[[nodiscard]] static bool add_faults(const struct command_line *line, const struct setting *s, const char *word,
+                                     const char **kinds, struct error *err) {
   const char *valid[FAULT_KINDS + 2] = {[FAULT_KINDS] = "aimed"};
   unsigned group = !strcmp(word, "aimed") ? IN_GROUP_AIMED : 0;
   if (!strcmp(word, "all")) group = topology_is_plain(line->options) ? IN_GROUP_AIMED : IN_GROUP_ALL;
@@ -100,7 +100,7 @@ static bool add_faults(const struct command_line *line, const struct setting *s,
 }
 
 // Returns the kinds of --chaos, as read_kinds() does for other options.
-static const char *const *read_faults(const struct command_line *line, struct error *err) {
+[[nodiscard]] static const char *const *read_faults(const struct command_line *line, struct error *err) {
   const char **kinds = arena_zalloc(line->arena, (FAULT_KINDS + 1) * sizeof *kinds);
   for (const struct setting *s = NULL; (s = command_line_next(line, "chaos", s));) {
     if (!strcmp(s->text, "false")) continue;
@@ -130,7 +130,7 @@ bool output_file_read(struct arena *a, const struct setting *s, struct output_fi
          error_set(err, ERR_BadValue, "%s: cannot write %s: %s.", s->place, s->text, strerror(errno));
 }
 
-static bool read_format(const struct setting *s, enum report_format *format, struct error *err) {
+[[nodiscard]] static bool read_format(const struct setting *s, enum report_format *format, struct error *err) {
   static const struct {
     const char *extension;
     enum report_format format;
@@ -154,7 +154,7 @@ bool report_check_extensions(const struct command_line *line, struct error *err)
   return true;
 }
 
-static const char *const *read_fail_on(const struct command_line *line, struct error *err) {
+[[nodiscard]] static const char *const *read_fail_on(const struct command_line *line, struct error *err) {
   struct sentences names = {0};
   for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++)
     sentences_add(line->arena, &names, k->name);
@@ -236,7 +236,7 @@ static bool wants_configuration(const struct command_line *line) {
   return options_imply_recording(line);
 }
 
-static bool append_replica_set(const struct command_line *line, bson_t *body, struct error *err) {
+[[nodiscard]] static bool append_replica_set(const struct command_line *line, bson_t *body, struct error *err) {
   const char *name = "";
   for (const struct setting *s = NULL; (s = command_line_next(line, "replSet", s));) {
     name = s->text;

@@ -27,18 +27,19 @@ struct report_settings {
 };
 
 // Reads an option that names a file, and checks that the file can be written.
-bool output_file_read(struct arena *a, const struct setting *s, struct output_file *file, struct error *err);
+[[nodiscard]] bool output_file_read(struct arena *a, const struct setting *s, struct output_file *file,
+                                    struct error *err);
 // Checks that each --report names a JSON, Markdown or HTML file, for the commands that have no other format.
-bool report_check_extensions(const struct command_line *line, struct error *err);
-bool report_settings_read(const struct command_line *line, struct report_settings *s, struct error *err);
+[[nodiscard]] bool report_check_extensions(const struct command_line *line, struct error *err);
+[[nodiscard]] bool report_settings_read(const struct command_line *line, struct report_settings *s, struct error *err);
 bool report_settings_fails_on(const struct report_settings *s, const char *kind);
 
 // Returns true if an option needs recorded operations.
 bool options_imply_recording(const struct command_line *line);
 // Builds the shardletConfigure command. Sets *command to NULL if no option asks for one. Sets the default
 // seed in `line`. Chaos spares the operations of the baseline, which may be NULL.
-bool configure_command_read(struct command_line *line, const struct baseline *baseline, const bson_t **command,
-                            struct error *err);
+[[nodiscard]] bool configure_command_read(struct command_line *line, const struct baseline *baseline,
+                                          const bson_t **command, struct error *err);
 // Returns true if such a command turns on this kind of chaos. `command` may be NULL.
 bool configure_command_injects(struct arena *a, const bson_t *command, const char *kind);
 // Returns a copy of such a command with another baseline and survey.

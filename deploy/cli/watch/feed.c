@@ -112,7 +112,7 @@ bool feed_poll(struct operation *op, struct feed *f, struct error *err) {
 
 // --- choosing a router ---
 
-static bool explain(const struct feed *f, const char *host, struct error *err) {
+[[nodiscard]] static bool explain(const struct feed *f, const char *host, struct error *err) {
   struct error cause = *err;
   if (explain_login_error(&f->uri, host, err)) return false;
   switch (cause.code) {
@@ -127,8 +127,8 @@ static bool explain(const struct feed *f, const char *host, struct error *err) {
 
 // `expected` is the id of a router that the cluster has named, or NULL for a host of the URI. Outside the cluster's
 // network, the address of such a router can belong to another cluster.
-static bool try_router(struct operation *op, struct feed *f, const char *host, const char *expected,
-                       struct error *err) {
+[[nodiscard]] static bool try_router(struct operation *op, struct feed *f, const char *host, const char *expected,
+                                     struct error *err) {
   bson_t *body = doc_of_int32(op->arena, "shardletWatch", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = f->host ? FEED_REPLY_MS : FIRST_REPLY_MS};
   if (f->hurries) command.timeout_ms = HURRIED_REPLY_MS;

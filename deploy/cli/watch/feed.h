@@ -37,7 +37,7 @@ struct feed {
 };
 
 // Sets `uri` to the cluster that a command line selects. Does not yield.
-bool feed_locate(struct feed *f, const struct command_line *line, struct error *err);
+[[nodiscard]] bool feed_locate(struct feed *f, const struct command_line *line, struct error *err);
 // Prepares a feed for an existing loop, whose owner closes the control connections. The caller sets `arena` and `uri`.
 void feed_init(struct feed *f, struct loop *l);
 // Runs body(op, f->ctx) in a new event loop, and returns when all operations have ended. The caller sets `arena`, `uri`,
@@ -45,15 +45,15 @@ void feed_init(struct feed *f, struct loop *l);
 void feed_run(struct feed *f, void (*body)(struct operation *op, void *ctx));
 // Connects to a router, and prefers another one than the last. Tries the hosts of the URI and the routers of the
 // picture. The error is a sentence for the user.
-bool feed_connect(struct operation *op, struct feed *f, struct error *err);
+[[nodiscard]] bool feed_connect(struct operation *op, struct feed *f, struct error *err);
 // Returns the address at which this process may reach another router. Does not yield.
 const char *feed_address(const struct feed *f, const struct daemon_state *router);
 // Fetches the new events. A failure clears `connected`.
-bool feed_poll(struct operation *op, struct feed *f, struct error *err);
+[[nodiscard]] bool feed_poll(struct operation *op, struct feed *f, struct error *err);
 // Polls until the picture is complete.
-bool feed_complete(struct operation *op, struct feed *f, struct error *err);
+[[nodiscard]] bool feed_complete(struct operation *op, struct feed *f, struct error *err);
 // Connects to a router or a replica set, and polls until the picture is complete.
-bool feed_open(struct operation *op, struct feed *f, struct error *err);
+[[nodiscard]] bool feed_open(struct operation *op, struct feed *f, struct error *err);
 // Changes to a router that reaches more of the cluster than the current one, and returns true if there is one. The
 // picture must be complete. A search without a result is repeated only after a while, or if the faults have changed.
 bool feed_improve(struct operation *op, struct feed *f);

@@ -11,7 +11,7 @@
 // member is still opening its data. Returns NULL otherwise. Does not yield.
 const char *starting_daemon_text(const struct command_line *line);
 // Fails with that sentence if there is one. Does not yield.
-bool check_daemon_has_started(const struct command_line *line, struct error *err);
+[[nodiscard]] bool check_daemon_has_started(const struct command_line *line, struct error *err);
 // Adds the cause to an error of feed_open(), as far as the container or the compose file's config servers reveal it.
 // May yield.
 void explain_no_router(struct operation *op, const struct command_line *line, struct error *err);

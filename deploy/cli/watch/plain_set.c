@@ -66,8 +66,8 @@ const char *plain_set_address(const struct plain_set *s, const char *host) {
 }
 
 // Returns the reply, or NULL after an error.
-static const bson_t *ask(struct operation *op, struct plain_set *s, const char *address, const char *name,
-                         int64_t timeout_ms, struct error *err) {
+[[nodiscard]] static const bson_t *ask(struct operation *op, struct plain_set *s, const char *address, const char *name,
+                                       int64_t timeout_ms, struct error *err) {
   struct remote_command command = {.db = "admin", .body = probe_command(op->arena, name), .timeout_ms = timeout_ms};
   const bson_t *reply;
   return connections_call(op, &s->connections, address, &command, &reply, err) ? reply : NULL;
@@ -75,8 +75,8 @@ static const bson_t *ask(struct operation *op, struct plain_set *s, const char *
 
 // --- the observation ---
 
-static bool call_member(struct operation *op, void *set, const char *id, bool is_router,
-                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_member(struct operation *op, void *set, const char *id, bool is_router,
+                                      const struct remote_command *command, const bson_t **reply, struct error *err) {
   struct plain_set *s = set;
   struct error ignored;
   const char *address = plain_set_address(s, id);
@@ -129,7 +129,7 @@ static void publish_launcher(struct plain_set *s, const bson_t *reply, int64_t s
   if (!s->skips_launcher) launcher_feed_publish(&s->launcher, &s->observer, reply, sent_us);
 }
 
-static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
+[[nodiscard]] static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
   struct plain_set *s = set;
   const char *host;
   update_members(op->arena, s, list_hosts(op->arena, s, false));
@@ -157,7 +157,7 @@ static const bson_t *read_environment(struct operation *op, struct plain_set *s,
 }
 
 // The first attempt is short, because a member that was just paused would hold back the news of that pause.
-static bool launcher_round(struct operation *op, void *set, bool *more, struct error *err) {
+[[nodiscard]] static bool launcher_round(struct operation *op, void *set, bool *more, struct error *err) {
   struct plain_set *s = set;
   int64_t sent_us = clock_mono_us();
   const bson_t *reply = read_environment(op, s, HASTY_REPLY_MS);

@@ -11,8 +11,8 @@ struct plain_set;
 // Searches the hosts of the URI for a member of a replica set. If there is one, sets *set and keeps the picture up to
 // date until plain_set_close(). Otherwise, or if there is a router, sets *set to NULL. A member of a shard counts only
 // with `accepts_shard`. Fails with a sentence for the user if the set cannot be observed.
-bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct evidence *p,
-                    struct plain_set **set, struct error *err);
+[[nodiscard]] bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct evidence *p,
+                                  struct plain_set **set, struct error *err);
 // Passes each later event of the observer to on_event(), with the fields `type` and `at`. The function must not yield.
 void plain_set_forward_events(struct plain_set *s, void (*on_event)(void *ctx, const bson_t *event), void *ctx);
 // Leaves the events `process` and `launcher` to the caller, who can ask the launcher even if no member responds.

@@ -38,8 +38,8 @@ const struct option_group requests_group = {NULL, requests_options, false};
 
 // The observing router passes the command on, because the address of another router may be valid only inside the
 // cluster's network.
-static bool call_router(struct operation *op, void *fetcher, const char *id, bool is_router,
-                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_router(struct operation *op, void *fetcher, const char *id, bool is_router,
+                                      const struct remote_command *command, const bson_t **reply, struct error *err) {
   struct request_fetcher *x = fetcher;
   const struct feed *f = x->feed;
   if (!strcmp(id, f->router)) return connections_call(op, &x->connections, f->host, command, reply, err);
@@ -115,7 +115,7 @@ struct filter {
 };
 
 // Reads a duration before the present, or the latest time at which the local clock showed HH:MM[:SS].
-static bool parse_since(const char *text, int64_t *since_ms, struct error *err) {
+[[nodiscard]] static bool parse_since(const char *text, int64_t *since_ms, struct error *err) {
   static const struct {
     const char *name;
     double ms;

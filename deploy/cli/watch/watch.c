@@ -276,7 +276,7 @@ static void run(struct operation *op, void *ctx) {
   }
 }
 
-static bool read_concern(struct watch *w, struct error *err) {
+[[nodiscard]] static bool read_concern(struct watch *w, struct error *err) {
   const char *given = options_string(w->line->options, "writeConcern", NULL);
   if (!given) return true;
   if (!w->writes) return error_set(err, ERR_BadValue, "--writeConcern needs --write.");

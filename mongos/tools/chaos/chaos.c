@@ -113,7 +113,7 @@ static int64_t wait_for_kind(enum fault_kind kind, const struct request *r) {
   return r->autocommit_given && !r->starts_transaction ? IN_TRANSACTION_WAIT_MS : MIGRATION_WAIT_MS;
 }
 
-static bool count_operation(struct chaos *c, struct request *r, struct error *err) {
+[[nodiscard]] static bool count_operation(struct chaos *c, struct request *r, struct error *err) {
   struct fault_runner *f = &c->faults;
   bool continues = r->autocommit_given && !r->starts_transaction;
   enum moment moment = moment_of(r);
@@ -311,19 +311,19 @@ void chaos_append_report(struct operation *op, struct router *rt, bool clear, bs
   if (clear) injector_clear_history(c->injector);
 }
 
-static bool run_history(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_history(struct request *r, bson_t *reply, struct error *err) {
   struct chaos *c = router_of(r)->chaos;
   fault_history_export(&c->injector->history, reply);
   if (doc_bool(r->body, "clear", false)) injector_clear_history(c->injector);
   return true;
 }
 
-static bool run_gate(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_gate(struct request *r, bson_t *reply, struct error *err) {
   fault_answer(&router_of(r)->chaos->faults, r, reply);
   return true;
 }
 
-static bool run_aborted(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_aborted(struct request *r, bson_t *reply, struct error *err) {
   struct chaos *c = router_of(r)->chaos;
   c->injector->history.errors += aborted_answer(&c->injector->aborted, r);
   return true;

@@ -11,7 +11,7 @@ void chaos_free(struct chaos *c);
 
 // Counts a request after transactions_enter(), and starts a fault if one is due. May wait for a fault. Fails if the
 // request is killed while it waits, or if an aimed fault hits it. Does not yield if chaos is off.
-bool chaos_admit(struct request *r, struct error *err);
+[[nodiscard]] bool chaos_admit(struct request *r, struct error *err);
 // Must be called for every request, after transactions_leave(). May yield, and may replace a successful reply with an
 // error. Returns false if it has closed the connection, in which case no reply must be sent.
 bool chaos_finish(struct request *r, bson_t *reply, const struct error *err);

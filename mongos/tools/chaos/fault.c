@@ -45,7 +45,7 @@ unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment mom
 }
 
 // Chooses a replica set that the triggering request depends on.
-static struct replica_set *choose_set(struct operation *op, struct fault_runner *f, struct error *err) {
+[[nodiscard]] static struct replica_set *choose_set(struct operation *op, struct fault_runner *f, struct error *err) {
   struct router *rt = f->rt;
   struct placement p;
   struct target *targets;
@@ -65,7 +65,7 @@ static void set_target(struct operation *op, struct fault_runner *f, const char 
                  time_of_day(op->arena, f->event.at_ms));
 }
 
-static bool inject(struct operation *op, struct fault_runner *f, struct error *err) {
+[[nodiscard]] static bool inject(struct operation *op, struct fault_runner *f, struct error *err) {
   struct router *rt = f->rt;
   enum fault_kind kind = f->event.kind;
   if (is_migration(kind)) {

@@ -46,7 +46,7 @@ unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment mom
 void fault_start(struct fault_runner *f, const struct request *r, const char *ns, enum fault_kind kind,
                  enum moment moment);
 // Waits until the running fault has ended, but at most until `ms` after its start.
-bool fault_await(struct fault_runner *f, struct operation *op, int64_t ms, struct error *err);
+[[nodiscard]] bool fault_await(struct fault_runner *f, struct operation *op, int64_t ms, struct error *err);
 // Returns the description of the running or else the last migration that chaos has injected into a collection on any
 // router. Returns NULL if there is none. The result is valid until the next yield.
 const char *fault_migration_of(const struct fault_runner *f, const char *ns);

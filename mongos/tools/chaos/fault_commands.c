@@ -31,24 +31,25 @@ struct discovery_seeds router_discovery_seeds(struct operation *op, struct route
 
 // --- shardletFault ---
 
-static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
+[[nodiscard]] static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
   *seeds = router_discovery_seeds(r->op, router_of(r), true);
   return true;
 }
 
-static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
   return fault_command_run(r, find_seeds, reply, err);
 }
 
 // --- delay and lag ---
 
-static bool read_target(const struct request *r, int64_t *ms, struct error *err) {
+[[nodiscard]] static bool read_target(const struct request *r, int64_t *ms, struct error *err) {
   if (!faults_check_allowed(r, err)) return false;
   if (!r->coll) return error_set(err, ERR_TypeMismatch, "%s takes a string that names a member or a set", r->name);
   return faults_read_millis(r, "millis", ms, err);
 }
 
-static bool send_millis(struct request *r, const char *command, int64_t ms, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool send_millis(struct request *r, const char *command, int64_t ms, bson_t *reply,
+                                      struct error *err) {
   struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
   const struct roster *roster = discover_for_target(r->op, &seeds, r->coll, err);
   struct bson_array hosts = {.bson = arena_bson(r->op->arena)};
@@ -63,7 +64,7 @@ static bool send_millis(struct request *r, const char *command, int64_t ms, bson
   return BSON_APPEND_ARRAY(reply, "hosts", hosts.bson);
 }
 
-static bool run_delay(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_delay(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0;
   if (!read_target(r, &ms, err)) return false;
   if (strcmp(r->coll, "mongos") != 0) return send_millis(r, "_shardletDelay", ms, reply, err);
@@ -72,29 +73,29 @@ static bool run_delay(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool run_lag(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_lag(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0;
   return read_target(r, &ms, err) && send_millis(r, "_shardletLag", ms, reply, err);
 }
 
 // --- holds ---
 
-static bool run_on_members(struct request *r, fault_request *run, const bson_t *request, bson_t *reply,
-                           struct error *err) {
+[[nodiscard]] static bool run_on_members(struct request *r, fault_request *run, const bson_t *request, bson_t *reply,
+                                         struct error *err) {
   if (!faults_check_allowed(r, err)) return false;
   struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
   r->waited = true;
   return daemon_controller_run(r->op, &seeds, run, request, reply, err);
 }
 
-static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
   bson_t *fields = DOC_WITHOUT(r->op->arena, r->body, r->name);
   if (r->coll) BSON_APPEND_UTF8(fields, "what", r->coll);
   const bson_t *request = fault_options_read(r->op->arena, "hold", fields, err);
   return request && run_on_members(r, request_hold, request, reply, err);
 }
 
-static bool run_release(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_release(struct request *r, bson_t *reply, struct error *err) {
   return run_on_members(r, request_release, r->body, reply, err);
 }
 

@@ -35,16 +35,16 @@ struct gate { // all zero: open
 };
 
 // Waits for an event for at most `ms`. The time does not count against the request's maxTimeMS.
-bool wait_uncharged(struct operation *op, struct event *e, int64_t ms, struct error *err);
+[[nodiscard]] bool wait_uncharged(struct operation *op, struct event *e, int64_t ms, struct error *err);
 
 // Waits while the gate is closed to the class, and then registers the request until gate_leave().
-bool gate_enter(struct gate *g, const struct request *r, enum retry_class class, struct error *err);
+[[nodiscard]] bool gate_enter(struct gate *g, const struct request *r, enum retry_class class, struct error *err);
 // Accepts any request, also one that never entered.
 void gate_leave(struct gate *g, const struct request *r);
 
 // Keeps all faults from starting until gate_release(), or until the request's session has been idle for ten seconds.
 // If the request starts its transaction, also waits for the end of a running fault.
-bool gate_hold(struct gate *g, const struct request *r, struct error *err);
+[[nodiscard]] bool gate_hold(struct gate *g, const struct request *r, struct error *err);
 void gate_release(struct gate *g, const struct request *r); // The request must have a session.
 
 // Returns whether gate_close() would succeed now.

@@ -42,8 +42,8 @@ static void halve(struct arena *a, const struct shard_key *key, struct range *r)
   r->min = shard_key_extend(key, a, prefix, false);
 }
 
-static bool choose_range(struct operation *op, struct router *rt, const struct routing *routing, uint64_t *random,
-                         struct range *r, struct error *err) {
+[[nodiscard]] static bool choose_range(struct operation *op, struct router *rt, const struct routing *routing,
+                                       uint64_t *random, struct range *r, struct error *err) {
   struct shard_type *shards;
   size_t n, chunks = chunk_map_count(routing->chunks);
   if (!shard_registry_all(op, rt->shards, false, &shards, &n, err)) return false;
@@ -93,8 +93,8 @@ bool inject_migration(struct operation *op, struct router *rt, const char *ns, u
 // --- failovers and pauses ---
 
 // Finds the primary, and checks that the set has a majority without it.
-static bool find_dispensable_primary(struct operation *op, struct replica_set *set, const char **host,
-                                     struct error *err) {
+[[nodiscard]] static bool find_dispensable_primary(struct operation *op, struct replica_set *set, const char **host,
+                                                   struct error *err) {
   bson_t *status = arena_bson(op->arena), member;
   struct remote_command command = {.db = "admin", .body = status, .timeout_ms = CALL_MS};
   const bson_t *reply;
@@ -110,8 +110,8 @@ static bool find_dispensable_primary(struct operation *op, struct replica_set *s
          error_set(err, ERR_IllegalOperation, "%s has no majority without its primary", replica_set_name(set));
 }
 
-static bool call_member(struct operation *op, struct router *rt, const char *host, const bson_t *body,
-                        struct error *err) {
+[[nodiscard]] static bool call_member(struct operation *op, struct router *rt, const char *host, const bson_t *body,
+                                      struct error *err) {
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = CALL_MS};
   const bson_t *reply;
   return remote_call(op, rt->remotes, host, &command, &reply, err);

@@ -16,7 +16,8 @@ struct member_list {
 };
 
 // Lists the members of the set's connection string. Does not yield.
-bool members_of(struct arena *a, const struct replica_set *set, struct member_list *out, struct error *err);
+[[nodiscard]] bool members_of(struct arena *a, const struct replica_set *set, struct member_list *out,
+                              struct error *err);
 // Sends a command on the database admin to all members at once, and stores each reply or error in the list.
 void members_call(struct operation *op, struct router *rt, const struct member_list *members, const bson_t *command);
 

@@ -9,8 +9,8 @@
 enum { CALL_MS = 10000, LONGEST_POLL_MS = 4096 };
 
 // Reads the shard's range deletions that match the filter, and positions `tasks` before the first one.
-static bool find_tasks(struct operation *op, struct replica_set *set, const bson_t *filter, bson_iter_t *tasks,
-                       struct error *err) {
+[[nodiscard]] static bool find_tasks(struct operation *op, struct replica_set *set, const bson_t *filter,
+                                     bson_iter_t *tasks, struct error *err) {
   const bson_t *reply;
   bson_t *find = ARENA_BCON(op->arena, "find", "rangeDeletions", "filter", BCON_DOCUMENT((bson_t *)filter),
                             "singleBatch", BCON_BOOL(true), "batchSize", BCON_INT32(INT32_MAX));
@@ -60,8 +60,8 @@ static bson_t *filter_of(struct arena *a, const bson_t *task) {
   return filter;
 }
 
-static bool change_task(struct operation *op, struct replica_set *set, const bson_t *task, const bson_t *fields,
-                        struct error *err) {
+[[nodiscard]] static bool change_task(struct operation *op, struct replica_set *set, const bson_t *task,
+                                      const bson_t *fields, struct error *err) {
   bson_t *update = ARENA_BCON(op->arena, "update", "rangeDeletions", "updates", "[", "{", "q",
                               BCON_DOCUMENT(filter_of(op->arena, task)), "u", "{", "$set",
                               BCON_DOCUMENT((bson_t *)fields), "}", "}", "]");
@@ -83,7 +83,8 @@ static bool delete_now(struct operation *op, struct replica_set *set, const bson
 }
 
 // A client of the shard itself also deletes orphans, and the shard keeps these deletes out of change streams.
-static bool empty_collection(struct operation *op, struct replica_set *set, const bson_t *task, struct error *err) {
+[[nodiscard]] static bool empty_collection(struct operation *op, struct replica_set *set, const bson_t *task,
+                                           struct error *err) {
   const char *ns = doc_str(task, "nss", ""), *dot = strchr(ns, '.');
   bson_t *command = arena_bson(op->arena), *none = arena_bson(op->arena);
   if (!dot || doc_i64(task, "numOrphanDocs", 0) == 0) return true;
@@ -103,7 +104,7 @@ struct cleanup {
   struct error failure;
 };
 
-static bool clean_shard(struct operation *op, struct cleanup *c, const char *shard, struct error *err) {
+[[nodiscard]] static bool clean_shard(struct operation *op, struct cleanup *c, const char *shard, struct error *err) {
   struct member_list members = {0};
   bson_iter_t it;
   struct replica_set *set = shard_registry_get(op, c->rt->shards, shard, err);
@@ -126,7 +127,7 @@ static void clean_one(struct operation *op, size_t i, void *ctx) {
 }
 
 // `ns` is NULL for all collections.
-static bool clean_all(struct operation *op, struct cleanup *c, const char *ns, struct error *err) {
+[[nodiscard]] static bool clean_all(struct operation *op, struct cleanup *c, const char *ns, struct error *err) {
   bson_t *decided = arena_bson(op->arena);
   size_t n;
   if (!shard_registry_all(op, c->rt->shards, c->purges, &c->shards, &n, err)) return false;

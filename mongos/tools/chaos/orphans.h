@@ -14,6 +14,6 @@ bool orphans_overlap(struct operation *op, struct router *rt, const char *shard,
 bool orphans_release(struct operation *op, struct router *rt, const char *ns);
 // Deletes the orphans of all collections, including those that a cursor could still return. Call it only after all
 // documents were deleted, because it may delete the other documents of these collections too.
-bool orphans_purge(struct operation *op, struct router *rt, struct error *err);
+[[nodiscard]] bool orphans_purge(struct operation *op, struct router *rt, struct error *err);
 
 #endif

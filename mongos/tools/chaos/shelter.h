@@ -5,6 +5,6 @@
 #include "mongos/tools/chaos/gate.h"
 
 // Prepares a request of such a transaction. May wait for a running fault, and fails if the request is killed meanwhile.
-bool shelter_admit(struct gate *g, struct request *r, struct error *err);
+[[nodiscard]] bool shelter_admit(struct gate *g, struct request *r, struct error *err);
 
 #endif

@@ -9,7 +9,7 @@
 
 enum { PAGE_BYTES = 4 << 20 }; // about 20,000 chunks; the rest of a reply is left for the files and the orphans
 
-static bool outline_cluster(struct operation *op, struct cluster_outline *c, struct error *err) {
+[[nodiscard]] static bool outline_cluster(struct operation *op, struct cluster_outline *c, struct error *err) {
   struct router *rt = c->rt;
   struct discovery_seeds seeds = {.config = arena_strdup(op->arena, replica_set_string(rt->config)),
                                   .with_routers = true,
@@ -22,8 +22,8 @@ static bool outline_cluster(struct operation *op, struct cluster_outline *c, str
 }
 
 // Lists the users' sharded collections in the order of their names, starting at `first`.
-static bool list_namespaces(struct operation *op, struct router *rt, const char *first, struct bson_array *names,
-                            struct error *err) {
+[[nodiscard]] static bool list_namespaces(struct operation *op, struct router *rt, const char *first,
+                                          struct bson_array *names, struct error *err) {
   bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
   const bson_t **rows;
   size_t n;
@@ -38,7 +38,7 @@ static bool list_namespaces(struct operation *op, struct router *rt, const char 
   return true;
 }
 
-static bool run_chunks(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_chunks(struct request *r, bson_t *reply, struct error *err) {
   struct operation *op = r->op;
   struct cluster_outline cluster = {.rt = router_of(r)};
   struct bson_array names = {.bson = arena_bson(op->arena)}, collections = {.bson = arena_bson(op->arena)};

@@ -54,7 +54,8 @@ static void release_routing(void *routing) {
   routing_unref(routing);
 }
 
-static bool load_routing(struct operation *op, const struct listing *l, struct routing **out, struct error *err) {
+[[nodiscard]] static bool load_routing(struct operation *op, const struct listing *l, struct routing **out,
+                                       struct error *err) {
   bool incremental;
   struct routing *known = l->routing && l->routing->tracked ? l->routing : NULL;
   if (!catalog_load_routing(op, l->cluster->rt->config, l->request->ns, known, out, &incremental, err))
@@ -79,12 +80,12 @@ static bool add_chunk(void *ctx, const struct chunk *c) {
   return !l->rest;
 }
 
-static bool not_found(const struct listing *l, struct error *err) {
+[[nodiscard]] static bool not_found(const struct listing *l, struct error *err) {
   return error_set(err, ERR_NamespaceNotFound, "There is no collection %s.", l->request->ns);
 }
 
 // An untracked collection has no chunk. Its only row covers all values of _id on the database's primary shard.
-static bool select_untracked(struct operation *op, struct listing *l, struct error *err) {
+[[nodiscard]] static bool select_untracked(struct operation *op, struct listing *l, struct error *err) {
   struct database_type db;
   struct shard_key key;
   bool exists;
@@ -101,7 +102,7 @@ static bool select_untracked(struct operation *op, struct listing *l, struct err
 }
 
 // Requires every field, although a stored document may lack one. A misspelled name would otherwise select a wrong file.
-static bool select_point(struct listing *l, const struct shard_key *key, struct error *err) {
+[[nodiscard]] static bool select_point(struct listing *l, const struct shard_key *key, struct error *err) {
   bson_t *nested = arena_bson(l->arena);
   const bson_t *find = l->request->find;
   for (size_t i = 0; i < key->n; i++) {
@@ -122,7 +123,7 @@ static bool select_point(struct listing *l, const struct shard_key *key, struct 
                error_set(err, ERR_BadValue, "%s is not a valid value of the shard key.", doc_text(l->arena, find)));
 }
 
-static bool select_chunks(struct operation *op, struct listing *l, struct error *err) {
+[[nodiscard]] static bool select_chunks(struct operation *op, struct listing *l, struct error *err) {
   const struct routing *r = l->routing;
   const bson_t *next = l->request->next;
   uint8_t uuid[16];
@@ -277,7 +278,7 @@ static const bson_t *next_position(const struct listing *l) {
   return next;
 }
 
-static bool collect(struct operation *op, struct listing *l, struct error *err) {
+[[nodiscard]] static bool collect(struct operation *op, struct listing *l, struct error *err) {
   struct routing *now;
   if (!load_routing(op, l, &now, err)) return false;
   for (int attempt = 1;; attempt++) {

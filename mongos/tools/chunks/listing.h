@@ -24,9 +24,10 @@ struct listing_request {
 // Appends the fields of a collection to `out`. Sets *next to the position at which to continue, or to NULL after the
 // last chunk. Fails with NamespaceNotFound, with BadValue if `find` lacks the shard key, or if the config servers cannot
 // be read. A shard or a router that fails is only marked. May yield.
-bool listing_append(struct operation *op, const struct cluster_outline *cluster, const struct listing_request *request,
-                    bson_t *out, const bson_t **next, struct error *err);
+[[nodiscard]] bool listing_append(struct operation *op, const struct cluster_outline *cluster,
+                                  const struct listing_request *request, bson_t *out, const bson_t **next,
+                                  struct error *err);
 // Explains that an error has come from the config servers. Returns false.
-bool listing_catalog_failed(struct error *err);
+[[nodiscard]] bool listing_catalog_failed(struct error *err);
 
 #endif

@@ -41,7 +41,7 @@ static bool is_available(const char *action) {
 }
 
 // A step-through requests its faults with `timed`, so that they end like those of the other demonstrations.
-static bool start_fault(struct view *v, const char *action, const bson_t *order, struct error *err) {
+[[nodiscard]] static bool start_fault(struct view *v, const char *action, const bson_t *order, struct error *err) {
   const char *member = doc_str(order, "member", "");
   if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   if (!is_available(action))

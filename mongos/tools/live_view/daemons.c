@@ -5,8 +5,8 @@
 
 #include "common/service/faults/daemon_names.h"
 
-static bool call_daemon(struct operation *op, void *view, const char *id, bool is_router,
-                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call_daemon(struct operation *op, void *view, const char *id, bool is_router,
+                                      const struct remote_command *command, const bson_t **reply, struct error *err) {
   struct view *v = view;
   bool ok = control_call(op, id, is_router, command, reply, err);
   if (*reply) v->survey->replied_ms = loop_now_ms(op->loop);

@@ -32,7 +32,7 @@ typedef bool lesson_goal(struct operation *op, const struct lesson *l, bool *rea
 
 // --- preconditions ---
 
-static bool check_shards(struct operation *op, struct lesson *l, struct error *err) {
+[[nodiscard]] static bool check_shards(struct operation *op, struct lesson *l, struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!shard_registry_all(op, l->view->rt->shards, true, &shards, &n, err)) return false;
@@ -41,7 +41,7 @@ static bool check_shards(struct operation *op, struct lesson *l, struct error *e
          error_set(err, ERR_IllegalOperation, "This demonstration requires two shards that are not draining.");
 }
 
-static bool check_balancer(struct operation *op, const struct lesson *l, struct error *err) {
+[[nodiscard]] static bool check_balancer(struct operation *op, const struct lesson *l, struct error *err) {
   const bson_t *reply;
   if (!demo_command(op, l->view, "admin", &reply, err, "{'balancerStatus':1}")) return false;
   return strcmp(doc_str(reply, "mode", ""), "off") != 0 ||
@@ -50,7 +50,7 @@ static bool check_balancer(struct operation *op, const struct lesson *l, struct 
                    "data. Select \"Start balancer\" first.");
 }
 
-static bool read_settings(struct operation *op, struct lesson *l, struct error *err) {
+[[nodiscard]] static bool read_settings(struct operation *op, struct lesson *l, struct error *err) {
   bson_t *get = arena_bson(op->arena), *filter = arena_bson(op->arena);
   const bson_t *reply, **rows;
   size_t n;
@@ -66,19 +66,19 @@ static bool read_settings(struct operation *op, struct lesson *l, struct error *
 
 // --- the collection ---
 
-static bool drop(struct operation *op, const struct lesson *l, struct error *err) {
+[[nodiscard]] static bool drop(struct operation *op, const struct lesson *l, struct error *err) {
   return sample_claim(op, l->view, l->collection, err) &&
          demo_command(op, l->view, VIEW_DB, NULL, err, "{'drop':'%s'}", l->collection);
 }
 
 // Enables or disables the balancing of this collection alone. The command also starts the balancer's next round.
-static bool set_balancing(struct operation *op, const struct lesson *l, bool on, struct error *err) {
+[[nodiscard]] static bool set_balancing(struct operation *op, const struct lesson *l, bool on, struct error *err) {
   return demo_command(op, l->view, "admin", NULL, err,
                       "{'configureCollectionBalancing':'%s','chunkSize':1,'enableBalancing':%s}", l->ns,
                       on ? "true" : "false");
 }
 
-static bool create(struct operation *op, const struct lesson *l, struct error *err) {
+[[nodiscard]] static bool create(struct operation *op, const struct lesson *l, struct error *err) {
   if (!drop(op, l, err) || !sample_claim(op, l->view, l->collection, err) ||
       !demo_command(op, l->view, "admin", NULL, err, "{'shardCollection':'%s','key':{'customerId':1}}", l->ns) ||
       !set_balancing(op, l, false, err))
@@ -87,12 +87,13 @@ static bool create(struct operation *op, const struct lesson *l, struct error *e
   return true;
 }
 
-static bool split(struct operation *op, const struct lesson *l, int customer, struct error *err) {
+[[nodiscard]] static bool split(struct operation *op, const struct lesson *l, int customer, struct error *err) {
   return demo_command(op, l->view, "admin", NULL, err, "{'split':'%s','middle':{'customerId':%d}}", l->ns, customer);
 }
 
 // Inserts BATCH orders, whose customers begin at `customer` and increase by `step`.
-static bool insert_batch(struct operation *op, const struct lesson *l, int customer, int step, struct error *err) {
+[[nodiscard]] static bool insert_batch(struct operation *op, const struct lesson *l, int customer, int step,
+                                       struct error *err) {
   bson_t *body = arena_bson(op->arena), *reply = arena_bson(op->arena), order, failure;
   const char *note = arena_printf(op->arena, "%*s", ORDER_BYTES, "");
   BSON_APPEND_UTF8(body, "insert", l->collection);
@@ -111,7 +112,7 @@ static bool insert_batch(struct operation *op, const struct lesson *l, int custo
 
 // --- observing the balancer ---
 
-static bool is_balanced(struct operation *op, const struct lesson *l, bool *reached, struct error *err) {
+[[nodiscard]] static bool is_balanced(struct operation *op, const struct lesson *l, bool *reached, struct error *err) {
   const bson_t *reply;
   if (!demo_command(op, l->view, "admin", &reply, err, "{'balancerCollectionStatus':'%s'}", l->ns)) return false;
   *reached = doc_bool(reply, "balancerCompliant", false);
@@ -124,7 +125,7 @@ static bool find_jumbo(void *found, const struct chunk *c) {
 }
 
 // Reads the pages' map, so that the narration does not precede the picture.
-static bool has_jumbo(struct operation *op, const struct lesson *l, bool *reached, struct error *err) {
+[[nodiscard]] static bool has_jumbo(struct operation *op, const struct lesson *l, bool *reached, struct error *err) {
   const struct routing *r = map_watch_truth(l->view, l->ns);
   if (r && !r->tracked) return error_set(err, ERR_NamespaceNotSharded, "%s was dropped.", l->ns);
   if (r) chunk_map_all(r->chunks, find_jumbo, reached);
@@ -137,7 +138,8 @@ static uint32_t major_version(const struct lesson *l) {
   return r && r->tracked ? chunk_map_version(r->chunks).major : 0;
 }
 
-static bool balance_until(struct operation *op, const struct lesson *l, lesson_goal *goal, struct error *err) {
+[[nodiscard]] static bool balance_until(struct operation *op, const struct lesson *l, lesson_goal *goal,
+                                        struct error *err) {
   int patience_ms = l->has_window ? WINDOW_PATIENCE_MS : PATIENCE_MS;
   int64_t until_ms = loop_now_ms(op->loop) + patience_ms;
   uint32_t major = major_version(l);
@@ -161,8 +163,8 @@ static bool balance_until(struct operation *op, const struct lesson *l, lesson_g
 
 // Narrates after the watchers have had the time to report the new map and sizes. The router discards its routing
 // table, because a stale one would distract from the balancer.
-static bool explain(struct operation *op, const struct lesson *l, const char *headline, const char *text,
-                    struct error *err) {
+[[nodiscard]] static bool explain(struct operation *op, const struct lesson *l, const char *headline, const char *text,
+                                  struct error *err) {
   routing_cache_forget(l->view->rt->cache, l->ns);
   if (!op_sleep(op, 3L * POLL_MS, err)) return false;
   narration_say(l->view, l->ns, headline, text);
@@ -171,7 +173,7 @@ static bool explain(struct operation *op, const struct lesson *l, const char *he
 
 // --- the demonstrations ---
 
-static bool play_balancer(struct operation *op, const struct lesson *l, struct error *err) {
+[[nodiscard]] static bool play_balancer(struct operation *op, const struct lesson *l, struct error *err) {
   const char *rule = l->classic
                          ? "With balancerClassicPolicy, the balancer compares numbers of chunks. It migrates one if a "
                            "shard has at least two more than another."
@@ -191,7 +193,7 @@ static bool play_balancer(struct operation *op, const struct lesson *l, struct e
 }
 
 // A jumbo chunk must not remain, because it would keep removeShard from completing.
-static bool resolve_jumbo(struct operation *op, const struct lesson *l, struct error *err) {
+[[nodiscard]] static bool resolve_jumbo(struct operation *op, const struct lesson *l, struct error *err) {
   static const char key[] = "{'customerId':1,'_id':1}";
   return set_balancing(op, l, false, err) &&
          demo_command(op, l->view, VIEW_DB, NULL, err, "{'createIndexes':'%s','indexes':[{'key':%s,'name':'refined'}]}",
@@ -208,7 +210,7 @@ static bool resolve_jumbo(struct operation *op, const struct lesson *l, struct e
                  err);
 }
 
-static bool play_jumbo(struct operation *op, const struct lesson *l, struct error *err) {
+[[nodiscard]] static bool play_jumbo(struct operation *op, const struct lesson *l, struct error *err) {
   if (!split(op, l, 2, err)) return false;
   for (int i = 0; i < JUMBO_ORDERS; i += BATCH)
     if (!insert_batch(op, l, 1, 0, err)) return false;
@@ -228,7 +230,8 @@ static bool play_jumbo(struct operation *op, const struct lesson *l, struct erro
          op_sleep(op, 2L * READING_MS, err) && resolve_jumbo(op, l, err);
 }
 
-static bool run(struct operation *op, struct view *v, const char *collection, lesson_step *play, struct error *err) {
+[[nodiscard]] static bool run(struct operation *op, struct view *v, const char *collection, lesson_step *play,
+                              struct error *err) {
   struct lesson l = {.view = v, .collection = collection, .ns = arena_printf(op->arena, VIEW_DB ".%s", collection)};
   struct error ignored;
   if (!check_shards(op, &l, err) || !check_balancer(op, &l, err) || !read_settings(op, &l, err)) return false;

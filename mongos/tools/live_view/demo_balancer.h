@@ -7,8 +7,8 @@
 #include "mongos/tools/live_view/internal.h"
 
 // Loads a collection on one shard, and waits until the balancer has distributed it.
-bool demo_balancer(struct operation *op, struct view *v, struct error *err);
+[[nodiscard]] bool demo_balancer(struct operation *op, struct view *v, struct error *err);
 // Waits until the balancer marks a chunk as jumbo, and then resolves it by refining the shard key.
-bool demo_jumbo(struct operation *op, struct view *v, struct error *err);
+[[nodiscard]] bool demo_jumbo(struct operation *op, struct view *v, struct error *err);
 
 #endif

@@ -6,19 +6,20 @@
 
 enum { DOCUMENTS = 30, DELAY_MS = 50 }; // a sample keeps the timing of only 32 calls
 
-static bool insert(struct operation *op, struct view *v, bool ordered, const char *comment, struct error *err) {
+[[nodiscard]] static bool insert(struct operation *op, struct view *v, bool ordered, const char *comment,
+                                 struct error *err) {
   struct buf documents __attribute__((cleanup(buf_cleanup))) = {0};
   for (int i = 0; i < DOCUMENTS; i++) buf_printf(&documents, "%s{'customerId':%d}", i ? "," : "", i);
   return demo_command(op, v, VIEW_DB, NULL, err, "{'insert':'hashed','documents':[%s],'ordered':%s,'comment':'%s'}",
                       buf_str(&documents), ordered ? "true" : "false", comment);
 }
 
-static bool compare(struct operation *op, struct view *v, const char *suffix, struct error *err) {
+[[nodiscard]] static bool compare(struct operation *op, struct view *v, const char *suffix, struct error *err) {
   return insert(op, v, false, arena_printf(op->arena, "live view: bulk unordered%s", suffix), err) &&
          insert(op, v, true, arena_printf(op->arena, "live view: bulk ordered%s", suffix), err);
 }
 
-static bool delay(struct operation *op, struct view *v, const char *shard, int ms, struct error *err) {
+[[nodiscard]] static bool delay(struct operation *op, struct view *v, const char *shard, int ms, struct error *err) {
   bson_t *body = ARENA_BCON(op->arena, "shardletDelay", BCON_UTF8(shard), "millis", BCON_INT32(ms));
   return dispatch_local(v->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }

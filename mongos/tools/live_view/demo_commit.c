@@ -7,8 +7,8 @@ enum { RETRY_MS = 500, RETRIES = 120 };
 
 // The router treats a command without a connection as a part of another statement. A transaction must therefore arrive
 // over the network, as a client's transaction does.
-static bool run_statement(struct operation *op, struct view *v, const char *db, bson_t *body, const uint8_t session[16],
-                          struct error *err) {
+[[nodiscard]] static bool run_statement(struct operation *op, struct view *v, const char *db, bson_t *body,
+                                        const uint8_t session[16], struct error *err) {
   const bson_t *reply;
   BCON_APPEND(body, "lsid", "{", "id", BCON_UUID(session), "}");
   BCON_APPEND(body, "txnNumber", BCON_INT64(1), "autocommit", BCON_BOOL(false));
@@ -16,8 +16,8 @@ static bool run_statement(struct operation *op, struct view *v, const char *db, 
   return remote_call(op, v->rt->remotes, host, &(struct remote_command){.db = db, .body = body}, &reply, err);
 }
 
-static bool insert(struct operation *op, struct view *v, int64_t id, int customer, bool first,
-                   const uint8_t session[16], struct error *err) {
+[[nodiscard]] static bool insert(struct operation *op, struct view *v, int64_t id, int customer, bool first,
+                                 const uint8_t session[16], struct error *err) {
   bson_t *body = ARENA_BCON(op->arena, "insert", "orders", "documents", "[", "{", "_id", BCON_INT64(id), "customerId",
                             BCON_INT32(customer), "}", "]");
   if (first) BSON_APPEND_BOOL(body, "startTransaction", true);
@@ -25,7 +25,7 @@ static bool insert(struct operation *op, struct view *v, int64_t id, int custome
 }
 
 // Retries while the outcome is unknown, as a driver does.
-static bool commit(struct operation *op, struct view *v, const uint8_t session[16], struct error *err) {
+[[nodiscard]] static bool commit(struct operation *op, struct view *v, const uint8_t session[16], struct error *err) {
   for (int i = 0;; i++) {
     bson_t *body = doc_of_int32(op->arena, "commitTransaction", 1);
     if (run_statement(op, v, "admin", body, session, err)) return true;

@@ -8,8 +8,8 @@
 
 enum { INSERTS = 400, INTERVAL_MS = 15, FIRST_CUSTOMER = 601, RETRY_MS = 200, PATIENCE_MS = 60000 };
 
-static bool next_customer(struct operation *op, struct view *v, const char *collection, int64_t *next,
-                          struct error *err) {
+[[nodiscard]] static bool next_customer(struct operation *op, struct view *v, const char *collection, int64_t *next,
+                                        struct error *err) {
   const bson_t *reply;
   bson_t highest;
   if (!demo_command(op, v, VIEW_DB, &reply, err,
@@ -32,7 +32,7 @@ static const bson_t *insert_command(struct arena *a, const char *collection, int
   return body;
 }
 
-static bool try_insert(struct operation *op, struct view *v, const bson_t *command, struct error *err) {
+[[nodiscard]] static bool try_insert(struct operation *op, struct view *v, const bson_t *command, struct error *err) {
   bson_t *reply = arena_bson(op->arena), failure;
   if (!dispatch_local(v->rt->dispatcher, op, VIEW_DB, command, reply, err)) return false;
   struct array_reader failures = array_at(reply, "writeErrors");
@@ -41,7 +41,7 @@ static bool try_insert(struct operation *op, struct view *v, const bson_t *comma
 }
 
 // Repeats the retryable write after a failover, because the user can kill a primary during the demonstration.
-static bool insert(struct operation *op, struct view *v, const bson_t *command, struct error *err) {
+[[nodiscard]] static bool insert(struct operation *op, struct view *v, const bson_t *command, struct error *err) {
   int64_t until_ms = loop_now_ms(op->loop) + PATIENCE_MS;
   while (!try_insert(op, v, command, err))
     if (!error_is_retriable(err->code) || loop_now_ms(op->loop) >= until_ms || !op_sleep(op, RETRY_MS, err))

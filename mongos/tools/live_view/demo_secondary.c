@@ -27,7 +27,7 @@ static struct daemon_list discover_members(struct operation *op, const struct tr
   return roster ? roster_set(roster, t->shard) : (struct daemon_list){0};
 }
 
-static bool find_members(struct operation *op, struct trial *t, struct error *err) {
+[[nodiscard]] static bool find_members(struct operation *op, struct trial *t, struct error *err) {
   struct daemon_list members = discover_members(op, t);
   for (size_t i = 0; i < members.n; i++) {
     const struct roster_daemon *d = members.items[i];
@@ -43,7 +43,7 @@ static bool find_members(struct operation *op, struct trial *t, struct error *er
 }
 
 // The demonstration restarts two members, and ends the primary's stall.
-static bool check_no_faults(struct arena *a, const struct trial *t, struct error *err) {
+[[nodiscard]] static bool check_no_faults(struct arena *a, const struct trial *t, struct error *err) {
   struct daemon_list members = roster_set(evidence_roster(a, t->view->stage.observer->evidence, t->shard), t->shard);
   for (size_t i = 0; i < members.n; i++) {
     const struct daemon_state *d = members.items[i]->source;
@@ -56,15 +56,15 @@ static bool check_no_faults(struct arena *a, const struct trial *t, struct error
 
 // --- the faults ---
 
-static bool inject(struct operation *op, const struct trial *t, const char *fault, const struct roster_daemon *d,
-                   int64_t for_ms, struct error *err) {
+[[nodiscard]] static bool inject(struct operation *op, const struct trial *t, const char *fault,
+                                 const struct roster_daemon *d, int64_t for_ms, struct error *err) {
   bson_t *body = ARENA_BCON(op->arena, "shardletFault", BCON_UTF8(fault), "what", BCON_UTF8(d->id));
   if (for_ms) BSON_APPEND_INT64(body, "for", for_ms);
   return dispatch_local(t->view->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }
 
-static bool await_secondary(struct operation *op, const struct trial *t, const struct roster_daemon *d,
-                            struct error *err) {
+[[nodiscard]] static bool await_secondary(struct operation *op, const struct trial *t, const struct roster_daemon *d,
+                                          struct error *err) {
   for (int64_t until_ms = loop_now_ms(op->loop) + RESTART_MS; loop_now_ms(op->loop) < until_ms;) {
     if (!op_sleep(op, POLL_MS, err)) return false;
     struct daemon_list members = discover_members(op, t);
@@ -76,7 +76,7 @@ static bool await_secondary(struct operation *op, const struct trial *t, const s
 
 // --- the reads ---
 
-static bool read_secondary(struct operation *op, const struct trial *t, struct error *err) {
+[[nodiscard]] static bool read_secondary(struct operation *op, const struct trial *t, struct error *err) {
   bool ok = demo_command(op, t->view, VIEW_DB, NULL, err,
                          "{'find':'orders','filter':{'customerId':%d},'limit':1,'singleBatch':true,'maxTimeMS':%d,"
                          "'$readPreference':{'mode':'secondary'}}",
@@ -86,8 +86,8 @@ static bool read_secondary(struct operation *op, const struct trial *t, struct e
 }
 
 // Reads from the only secondary that is up, and narrates the result.
-static bool show_read(struct operation *op, const struct trial *t, const struct roster_daemon *d, const char *if_served,
-                      const char *if_failed, struct error *err) {
+[[nodiscard]] static bool show_read(struct operation *op, const struct trial *t, const struct roster_daemon *d,
+                                    const char *if_served, const char *if_failed, struct error *err) {
   struct error failure = {0};
   bool ok = read_secondary(op, t, &failure);
   char code[24];
@@ -103,7 +103,7 @@ static bool show_read(struct operation *op, const struct trial *t, const struct 
   return op_sleep(op, READING_TIME_MS, err);
 }
 
-static bool play(struct operation *op, const struct trial *t, struct error *err) {
+[[nodiscard]] static bool play(struct operation *op, const struct trial *t, struct error *err) {
   narration_say(
       t->view, NULL, "The primary stalls",
       "It keeps its role, but completes no write. One secondary is killed, so that the other gets the reads.");

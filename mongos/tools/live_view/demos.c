@@ -28,7 +28,7 @@ struct demo {
 #define RUN(db, ...) demo_command(op, v, db, NULL, err, __VA_ARGS__)
 
 // Reloads this router's routing table, so that an earlier migration does not add a StaleConfig to the demonstration.
-static bool refresh_router(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool refresh_router(struct operation *op, struct view *v, struct error *err) {
   struct routing *r;
   routing_cache_forget(v->rt->cache, VIEW_ORDERS);
   if (!routing_cache_get(op, v->rt->cache, VIEW_ORDERS, &r, err)) return false;
@@ -69,7 +69,7 @@ static bool take_range(void *ctx, const struct chunk *c) {
 }
 
 // As the config servers have them now.
-static bool read_ranges(struct operation *op, struct view *v, struct owned_list *out, struct error *err) {
+[[nodiscard]] static bool read_ranges(struct operation *op, struct view *v, struct owned_list *out, struct error *err) {
   struct routing *r;
   bool incremental;
   if (!catalog_load_routing(op, v->rt->config, VIEW_ORDERS, NULL, &r, &incremental, err)) return false;
@@ -113,8 +113,8 @@ static bool can_receive(struct operation *op, struct view *v, const char *shard,
 
 // What leaves the shards most even, from the end of the key space on. Not the last range, which an increasing key
 // fills.
-static bool find_move(struct operation *op, struct view *v, const struct owned_list *l, const struct owned **range,
-                      const char **to, bool *has_orphans, struct error *err) {
+[[nodiscard]] static bool find_move(struct operation *op, struct view *v, const struct owned_list *l,
+                                    const struct owned **range, const char **to, bool *has_orphans, struct error *err) {
   struct shard_type *shards;
   size_t n;
   int64_t best = INT64_MAX;
@@ -137,8 +137,8 @@ static bool find_move(struct operation *op, struct view *v, const struct owned_l
 
 // Reads the chunks, and chooses a migration. A shard accepts no range in which it has orphans, and these stay for 15
 // minutes. If earlier demonstrations have left them everywhere, the sample is therefore created again.
-static bool choose_move(struct operation *op, struct view *v, const struct owned **range, const char **to,
-                        struct error *err) {
+[[nodiscard]] static bool choose_move(struct operation *op, struct view *v, const struct owned **range, const char **to,
+                                      struct error *err) {
   struct owned_list l;
   bool has_orphans = false;
   if (read_ranges(op, v, &l, err) && find_move(op, v, &l, range, to, &has_orphans, err)) return true;
@@ -149,7 +149,8 @@ static bool choose_move(struct operation *op, struct view *v, const struct owned
 }
 
 // By the config servers, as the balancer does it: this router is not told.
-static bool move(struct operation *op, struct view *v, const struct owned *range, const char *to, struct error *err) {
+[[nodiscard]] static bool move(struct operation *op, struct view *v, const struct owned *range, const char *to,
+                               struct error *err) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
   BSON_APPEND_UTF8(body, "_configsvrMoveRange", VIEW_ORDERS);
@@ -165,20 +166,21 @@ static bool move(struct operation *op, struct view *v, const struct owned *range
 // --- the demonstrations ---
 
 // The page counts the first batch of each shard, which must therefore hold all its matches.
-static bool find_all(struct operation *op, struct view *v, const char *name, const char *customers, struct error *err) {
+[[nodiscard]] static bool find_all(struct operation *op, struct view *v, const char *name, const char *customers,
+                                   struct error *err) {
   return RUN(VIEW_DB,
              "{'find':'orders','filter':{'customerId':%s},'projection':{'_id':1},'batchSize':100000,"
              "'singleBatch':true,'comment':'live view: %s'}",
              customers, name);
 }
 
-static bool find_by_key(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool find_by_key(struct operation *op, struct view *v, struct error *err) {
   return refresh_router(op, v, err) && find_all(op, v, "key", "470", err);
 }
 
 // Selects a range around the first boundary between two shards. If the cluster has no further shard, that would look
 // like a broadcast, so the range then covers two chunks of one shard.
-static bool find_range(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool find_range(struct operation *op, struct view *v, struct error *err) {
   struct owned_list l;
   struct shard_type *shards;
   size_t n;
@@ -204,7 +206,7 @@ static size_t next_on_other_shard(const struct owned_list *l, size_t i) {
 
 // Puts the three largest orders on alternating shards, so that the router has rows to merge. Each run replaces them,
 // because their chunks may have migrated.
-static bool plant_largest_orders(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool plant_largest_orders(struct operation *op, struct view *v, struct error *err) {
   enum { PLANTED = 3, LOWEST = 21480, STEP = 1735 }; // random_total() stays below 21,000
   struct owned_list l;
   if (!read_ranges(op, v, &l, err) ||
@@ -219,7 +221,7 @@ static bool plant_largest_orders(struct operation *op, struct view *v, struct er
 }
 
 // The event "merged" has the rows that the client has received.
-static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
   const bson_t *reply;
   bson_t *sort = doc_of_int32(op->arena, "total", -1);
   if (!refresh_router(op, v, err) || !plant_largest_orders(op, v, err) ||
@@ -236,7 +238,7 @@ static bool find_without_key(struct operation *op, struct view *v, struct error 
 }
 
 // With balancerClassicPolicy the shard has cut the range by itself by then; else nobody does before it is moved.
-static bool fill(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool fill(struct operation *op, struct view *v, struct error *err) {
   enum { STEP = 80 };
   struct owned_list l;
   if (!read_ranges(op, v, &l, err)) return false;
@@ -249,7 +251,7 @@ static bool fill(struct operation *op, struct view *v, struct error *err) {
   return l.n > before || RUN("admin", "{'split':'" VIEW_ORDERS "','middle':{'customerId':%d}}", customer);
 }
 
-static bool move_one(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool move_one(struct operation *op, struct view *v, struct error *err) {
   const struct owned *range;
   const char *to;
   return choose_move(op, v, &range, &to, err) && move(op, v, range, to, err);
@@ -268,7 +270,7 @@ static const struct owned *misplaced(struct view *v, const struct owned_list *l)
 }
 
 // Moves a range and keeps the writer off both shards: its next order there would find out first.
-static bool make_old_map(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool make_old_map(struct operation *op, struct view *v, struct error *err) {
   const struct owned *range;
   const char *to;
   if (!choose_move(op, v, &range, &to, err)) return false;
@@ -282,7 +284,7 @@ static bool make_old_map(struct operation *op, struct view *v, struct error *err
   return move(op, v, range, to, err) && op_sleep(op, 2L * SEEN_MS, err);
 }
 
-static bool use_old_map(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool use_old_map(struct operation *op, struct view *v, struct error *err) {
   enum { TRIES = 3 }; // another client's request may refresh the routing table first
   struct owned_list l;
   const struct owned *range = NULL;
@@ -297,15 +299,15 @@ static bool use_old_map(struct operation *op, struct view *v, struct error *err)
   return find_all(op, v, "old", arena_printf(op->arena, "%d", (int)range->middle), err);
 }
 
-static bool increasing_key(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool increasing_key(struct operation *op, struct view *v, struct error *err) {
   return refresh_router(op, v, err) && demo_inserts(op, v, "orders", err);
 }
 
-static bool compare_bulks(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool compare_bulks(struct operation *op, struct view *v, struct error *err) {
   return sample_have_hashed(op, v, err) && demo_bulk(op, v, err);
 }
 
-static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
   return sample_have_hashed(op, v, err) && demo_inserts(op, v, "hashed", err);
 }
 
@@ -323,7 +325,7 @@ static const char *migrate(struct operation *op, struct view *v, const struct wa
   return outcome;
 }
 
-static bool walk_migration(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool walk_migration(struct operation *op, struct view *v, struct error *err) {
   const struct owned *range;
   const char *to;
   if (!choose_move(op, v, &range, &to, err)) return false;
@@ -332,7 +334,7 @@ static bool walk_migration(struct operation *op, struct view *v, struct error *e
   return walk_run(op, v, &walk, err);
 }
 
-static bool walk_commit(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool walk_commit(struct operation *op, struct view *v, struct error *err) {
   struct owned_list l;
   if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err)) return false;
   for (const struct owned *first = l.ranges, *other = first; other < l.ranges + l.n; other++) {
@@ -347,12 +349,12 @@ static bool walk_commit(struct operation *op, struct view *v, struct error *err)
   return error_set(err, ERR_IllegalOperation, "A two-phase commit requires chunks on two shards.");
 }
 
-static bool restart_secondary(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool restart_secondary(struct operation *op, struct view *v, struct error *err) {
   struct owned_list l;
   return read_ranges(op, v, &l, err) && demo_secondary(op, v, l.ranges[0].shard, (int)l.ranges[0].low, err);
 }
 
-static bool load_sample(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool load_sample(struct operation *op, struct view *v, struct error *err) {
   return true; // sample_have_orders() did it
 }
 

@@ -15,7 +15,7 @@ struct direct_fault {
 };
 
 // target_select() accepts only daemons of this cluster, so a page cannot make the router contact another host.
-static bool stop_daemon(struct operation *op, const struct direct_fault *f, struct error *err) {
+[[nodiscard]] static bool stop_daemon(struct operation *op, const struct direct_fault *f, struct error *err) {
   struct discovery_seeds seeds = router_discovery_seeds(op, f->view->rt, true);
   const struct roster *roster = discover_cluster(op, &seeds, err);
   struct daemon_list targets;
@@ -32,7 +32,7 @@ static bool stop_daemon(struct operation *op, const struct direct_fault *f, stru
          (d->is_router && err->code == ERR_HostUnreachable);
 }
 
-static bool request_fault(struct operation *op, const struct direct_fault *f, struct error *err) {
+[[nodiscard]] static bool request_fault(struct operation *op, const struct direct_fault *f, struct error *err) {
   bson_t *body = ARENA_BCON(op->arena, "shardletFault", BCON_UTF8(f->action), "what", BCON_UTF8(f->id));
   return dispatch_local(f->view->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }

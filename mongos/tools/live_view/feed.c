@@ -25,7 +25,7 @@ static bool is_one_of(const char *type, const char *const *types) {
 }
 
 // Under access control, the dispatcher has checked the user's privileges. Otherwise the rule of the page applies.
-static bool check_access(const struct view *v, const struct request *r, struct error *err) {
+[[nodiscard]] static bool check_access(const struct view *v, const struct request *r, struct error *err) {
   struct sockaddr_storage client, server;
   if (loop_security(v->rt->loop)->access_control) return true;
   if (r->conn && connection_addresses(r->conn, &client, &server) && web_admits(v->web, &client, &server)) return true;
@@ -46,7 +46,7 @@ static uint64_t add_events(struct buf *lines, const struct journal *j, uint64_t 
 
 // A client continues with `started` and `next` of the previous reply. A new client receives the past incidents, and
 // the current state follows as a keyframe.
-static bool run_watch(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_watch(struct request *r, bson_t *reply, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
   struct router *rt = router_of(r);
   struct view *v = rt->view;
@@ -65,7 +65,7 @@ static bool run_watch(struct request *r, bson_t *reply, struct error *err) {
 
 // Reports the config servers, the cached routing table of `ns` without loading it, and the rejections whose id is
 // above `after`. If the request has `history: {run, after}`, the reply has the newer records of failovers as `history`.
-static bool run_router_state(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_router_state(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   const char *ns = doc_str(r->body, "ns", "");
   const struct routing *cached = routing_cache_peek(rt->cache, ns);
@@ -88,14 +88,14 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);
 }
 
-static bool observes(const struct view *v, const char *id, bool is_router, struct error *err) {
+[[nodiscard]] static bool observes(const struct view *v, const char *id, bool is_router, struct error *err) {
   const struct daemon_state *d = v->survey ? map_gets(v->survey->observer.evidence->by_id, id) : NULL;
   return (d && d->is_router == is_router && !d->removed) ||
          error_set(err, ERR_HostNotFound, "The router does not observe such a %s", is_router ? "router" : "member");
 }
 
 // {_shardletRequestsOf: ID, request: {run, after}} returns another router's reply to shardletRequests.
-static bool run_requests_of(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_requests_of(struct request *r, bson_t *reply, struct error *err) {
   struct view *v = router_of(r)->view;
   const char *id = doc_str(r->body, "_shardletRequestsOf", "");
   if (!check_access(v, r, err) || !observes(v, id, true, err)) return false;
@@ -111,7 +111,7 @@ static bool run_requests_of(struct request *r, bson_t *reply, struct error *err)
 }
 
 // Passes the command on to `member`, which `watch` may be unable to reach. See rolled_back_ids.h in common/node.
-static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
   enum { REPLY_MS = 5000 };
   struct view *v = router_of(r)->view;
   const char *id = doc_str(r->body, "member", "");

@@ -142,22 +142,24 @@ int64_t writer_acknowledged(const struct writer *w, const char *shard);
 
 // --- demos.c: what there is to try, on the real cluster, in collections of its own ---
 // `set` selects the replica set of a demonstration of set_demos.h, and may be NULL.
-bool demo_start(struct view *v, const char *name, const char *set, struct error *err);
+[[nodiscard]] bool demo_start(struct view *v, const char *name, const char *set, struct error *err);
 
 // --- sample.c and sample_mark.c ---
 enum { SAMPLE_BATCH = 1000, SAMPLE_RANGE = 100 }; // the orders of one insert, and the customers of a chunk at first
 // Creates a collection in VIEW_DB with the mark of the demonstrations, unless it exists with that mark. Fails with
 // NamespaceExists if it belongs to a user. A demonstration must call it before it changes or drops the collection.
-bool sample_claim(struct operation *op, struct view *v, const char *collection, struct error *err);
+[[nodiscard]] bool sample_claim(struct operation *op, struct view *v, const char *collection, struct error *err);
 // Claims VIEW_ORDERS, whose UUID the caller has read, and sets v->own_orders. Asks no daemon if that is set already.
-bool sample_recognize_orders(struct operation *op, struct view *v, const uint8_t uuid[16], struct error *err);
+[[nodiscard]] bool sample_recognize_orders(struct operation *op, struct view *v, const uint8_t uuid[16],
+                                           struct error *err);
 // Creates VIEW_ORDERS or VIEW_HASHED unless it exists, and makes the pages select it.
-bool sample_have_orders(struct operation *op, struct view *v, struct error *err);
-bool sample_have_hashed(struct operation *op, struct view *v, struct error *err);
+[[nodiscard]] bool sample_have_orders(struct operation *op, struct view *v, struct error *err);
+[[nodiscard]] bool sample_have_hashed(struct operation *op, struct view *v, struct error *err);
 // Drops VIEW_ORDERS with its orphans, and creates it again.
-bool sample_renew_orders(struct operation *op, struct view *v, struct error *err);
+[[nodiscard]] bool sample_renew_orders(struct operation *op, struct view *v, struct error *err);
 // Inserts SAMPLE_BATCH orders with the IDs from `first` on. If `customer` is negative, their customers are random.
-bool sample_insert_orders(struct operation *op, struct view *v, int64_t first, int customer, struct error *err);
+[[nodiscard]] bool sample_insert_orders(struct operation *op, struct view *v, int64_t first, int customer,
+                                        struct error *err);
 
 // --- router_stage.c ---
 struct stage router_stage(struct view *v); // requires v->web and v->survey
@@ -173,19 +175,20 @@ struct walk {
 };
 // Runs the operation under a hold that follows v->walk_request, and returns when it has ended. Fails only if the hold
 // cannot be set.
-bool walk_run(struct operation *op, struct view *v, const struct walk *walk, struct error *err);
+[[nodiscard]] bool walk_run(struct operation *op, struct view *v, const struct walk *walk, struct error *err);
 const char *demo_commit(struct operation *op, struct view *v, const struct walk *walk);
-bool demo_bulk(struct operation *op, struct view *v, struct error *err); // VIEW_HASHED must exist
+[[nodiscard]] bool demo_bulk(struct operation *op, struct view *v, struct error *err); // VIEW_HASHED must exist
 // Inserts a fixed number of orders with increasing customer IDs into a collection of VIEW_DB, and suspends the writer
 // meanwhile.
-bool demo_inserts(struct operation *op, struct view *v, const char *collection, struct error *err);
+[[nodiscard]] bool demo_inserts(struct operation *op, struct view *v, const char *collection, struct error *err);
 // `shard` must own the shard key value `customer`. Repairs the members that it has stopped.
-bool demo_secondary(struct operation *op, struct view *v, const char *shard, int customer, struct error *err);
+[[nodiscard]] bool demo_secondary(struct operation *op, struct view *v, const char *shard, int customer,
+                                  struct error *err);
 
 // --- command.c ---
 // Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.
-bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply, struct error *err,
-                  const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+[[nodiscard]] bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply,
+                                struct error *err, const char *fmt, ...) __attribute__((format(printf, 6, 7)));
 // Runs a command on a shard's primary, unaffected by an injected delay. Returns the reply in op's arena, or NULL if the
 // command fails. It does not wait for an election, and it clears op's deadline. May yield.
 const bson_t *view_ask_primary(struct operation *op, struct view *v, const char *shard, const char *db,
@@ -208,7 +211,7 @@ void direct_fault_start(struct view *v, const char *action, const char *id);
 
 // --- actions.c: what a page may ask for ---
 // err: why not. What comes of it is told by events.
-bool view_act(struct view *v, const bson_t *order, struct error *err);
+[[nodiscard]] bool view_act(struct view *v, const bson_t *order, struct error *err);
 // Appends the array `actions`, which names the faults that a page can inject into a daemon.
 void view_append_actions(bson_t *hello);
 

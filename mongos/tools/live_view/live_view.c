@@ -38,7 +38,7 @@ static const char *closure(void *view) {
   return closed ? "The live view is closed, because this router requires authentication or TLS.\n" : NULL;
 }
 
-static bool act(void *view, const bson_t *order, struct error *err) {
+[[nodiscard]] static bool act(void *view, const bson_t *order, struct error *err) {
   return view_act(view, order, err);
 }
 

@@ -27,7 +27,7 @@ static void copy_first(struct arena *a, bson_t *to, const bson_t *from, const ch
   BSON_APPEND_INT64(to, arena_printf(a, "%sTotal", field), bson_count_keys(&all));
 }
 
-static bool load_report(struct operation *op, struct view *v, bson_t *out, struct error *err) {
+[[nodiscard]] static bool load_report(struct operation *op, struct view *v, bson_t *out, struct error *err) {
   const bson_t *reply;
   if (!demo_command(op, v, "admin", &reply, err, "{'shardletReport':1}")) return false;
   BSON_APPEND_BOOL(out, "recording", doc_bool(reply, "recording", false));
@@ -44,8 +44,8 @@ static const bson_t *tracked_row(const bson_t **rows, size_t n, const char *ns) 
   return NULL;
 }
 
-static bool add_collections_of(struct operation *op, struct view *v, const bson_t *database, struct bson_array *list,
-                               struct error *err) {
+[[nodiscard]] static bool add_collections_of(struct operation *op, struct view *v, const bson_t *database,
+                                             struct bson_array *list, struct error *err) {
   const char *db = doc_str(database, "_id", "");
   const bson_t *reply, **rows;
   bson_t *filter = arena_bson(op->arena), cursor, batch, entry, key;
@@ -72,7 +72,7 @@ static bool add_collections_of(struct operation *op, struct view *v, const bson_
   return true;
 }
 
-static bool load_collections(struct operation *op, struct view *v, bson_t *out, struct error *err) {
+[[nodiscard]] static bool load_collections(struct operation *op, struct view *v, bson_t *out, struct error *err) {
   const bson_t **databases;
   struct bson_array list = {.bson = arena_bson(op->arena)};
   size_t n;

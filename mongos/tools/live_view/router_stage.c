@@ -6,8 +6,8 @@
 
 enum { FIRST_INSERTS = 30, FIRST_INSERTS_MS = 10000, DATABASE_MS = 15000 };
 
-static bool run_fault(struct operation *op, void *view, const struct daemon_state *target, const bson_t *command,
-                      struct error *err) {
+[[nodiscard]] static bool run_fault(struct operation *op, void *view, const struct daemon_state *target,
+                                    const bson_t *command, struct error *err) {
   const struct view *v = view;
   return dispatch_local(v->rt->dispatcher, op, "admin", command, arena_bson(op->arena), err);
 }
@@ -31,7 +31,7 @@ static bool has_orders(const struct view *v, const char *set) {
   return search.found;
 }
 
-static bool start_writer(struct operation *op, void *view, const char *set, struct error *err) {
+[[nodiscard]] static bool start_writer(struct operation *op, void *view, const char *set, struct error *err) {
   struct view *v = view;
   writer_switch(v->writer, true, true);
   if (!sample_have_orders(op, v, err)) return false;
@@ -49,7 +49,7 @@ static void suspend_writer(void *view, bool suspended) {
 }
 
 // The demonstration writes directly to the shard. That is safe only in a database whose primary shard it is.
-static const char *own_database(struct operation *op, void *view, const char *set, struct error *err) {
+[[nodiscard]] static const char *own_database(struct operation *op, void *view, const char *set, struct error *err) {
   const struct view *v = view;
   const char *db = arena_printf(op->arena, VIEW_DB "_%s", set);
   bson_t *body = ARENA_BCON(op->arena, "enableSharding", BCON_UTF8(db), "primaryShard", BCON_UTF8(set));

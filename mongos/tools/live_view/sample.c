@@ -45,8 +45,8 @@ bool sample_insert_orders(struct operation *op, struct view *v, int64_t first, i
 }
 
 // Zones say where the first ranges go, and are taken away afterwards.
-static bool zone_ranges(struct operation *op, struct view *v, const struct shard_type *shards, size_t n, bool there,
-                        struct error *err) {
+[[nodiscard]] static bool zone_ranges(struct operation *op, struct view *v, const struct shard_type *shards, size_t n,
+                                      bool there, struct error *err) {
   for (size_t i = 0; i < n && there; i++)
     if (!RUN("admin", "{'addShardToZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name)) return false;
   for (int i = 0; i < RANGES; i++) {
@@ -65,8 +65,8 @@ static bool zone_ranges(struct operation *op, struct view *v, const struct shard
 }
 
 // Sets `uuid` if the collection is sharded. Asks the config servers, so that this router's own table stays as it is.
-static bool is_sharded(struct operation *op, struct view *v, const char *ns, bool *sharded, uint8_t uuid[16],
-                       struct error *err) {
+[[nodiscard]] static bool is_sharded(struct operation *op, struct view *v, const char *ns, bool *sharded,
+                                     uint8_t uuid[16], struct error *err) {
   struct routing *r = routing_cache_peek(v->rt->cache, ns);
   bool incremental;
   // Reads and writes need no config server if the routing table is cached.
@@ -78,7 +78,7 @@ static bool is_sharded(struct operation *op, struct view *v, const char *ns, boo
   return true;
 }
 
-static bool await_writer(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool await_writer(struct operation *op, struct view *v, struct error *err) {
   int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
   while (writer_is_inserting(v->writer)) {
     if (loop_now_ms(op->loop) > until_ms)
@@ -88,7 +88,7 @@ static bool await_writer(struct operation *op, struct view *v, struct error *err
   return true;
 }
 
-static bool shard_orders(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool shard_orders(struct operation *op, struct view *v, struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!shard_registry_all(op, v->rt->shards, true, &shards, &n, err)) return false;
@@ -101,7 +101,7 @@ static bool shard_orders(struct operation *op, struct view *v, struct error *err
   return zone_ranges(op, v, shards, n, false, ok ? err : &ignored) && ok;
 }
 
-static bool make_orders(struct operation *op, struct view *v, bool replaces, struct error *err) {
+[[nodiscard]] static bool make_orders(struct operation *op, struct view *v, bool replaces, struct error *err) {
   bool sharded;
   writer_suspend(v->writer, true);
   bool ok = (!replaces ||

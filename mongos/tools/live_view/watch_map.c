@@ -249,7 +249,8 @@ static bool full_read_is_due(const struct view *v, const struct watched_map *m, 
   return m->keyframe != v->keyframe || (round % SLOW_TICKS == 0 && is_small(m->truth));
 }
 
-static bool look_at_map(struct operation *op, struct view *v, struct watched_map *m, bool in_full, struct error *err) {
+[[nodiscard]] static bool look_at_map(struct operation *op, struct view *v, struct watched_map *m, bool in_full,
+                                      struct error *err) {
   struct routing *now;
   bool incremental;
   if (!catalog_load_routing(op, v->rt->config, m->ns, in_full ? NULL : m->truth, &now, &incremental, err)) return false;
@@ -314,7 +315,7 @@ static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
   if (!strcmp(what, "resharding.coordinator.transition")) v->reshards = true;
 }
 
-static bool look_at_changes(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool look_at_changes(struct operation *op, struct view *v, struct error *err) {
   struct map_watch *w = v->maps;
   bson_t *newest = doc_of_int32(op->arena, "$natural", -1);
   const bson_t **rows;
@@ -346,7 +347,7 @@ static void tell_if_new(struct view *v, const char *type, struct buf *told, stru
   *told = *text;
 }
 
-static bool look_at_collections(struct operation *op, struct view *v, bool again, struct error *err) {
+[[nodiscard]] static bool look_at_collections(struct operation *op, struct view *v, bool again, struct error *err) {
   const bson_t **rows;
   size_t n;
   struct buf text = {0};
@@ -364,7 +365,7 @@ static bool look_at_collections(struct operation *op, struct view *v, bool again
   return true;
 }
 
-static bool look_at_balancer(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool look_at_balancer(struct operation *op, struct view *v, struct error *err) {
   const bson_t *reply, *policy;
   bson_t *ask = arena_bson(op->arena), *get = arena_bson(op->arena);
   struct buf text = {0};
@@ -378,7 +379,7 @@ static bool look_at_balancer(struct operation *op, struct view *v, struct error 
   return true;
 }
 
-static bool look_at_chunk_size(struct operation *op, struct view *v, struct error *err) {
+[[nodiscard]] static bool look_at_chunk_size(struct operation *op, struct view *v, struct error *err) {
   const bson_t **rows;
   size_t n;
   bson_t *filter = doc_of_str(op->arena, "_id", "chunksize");
@@ -391,7 +392,7 @@ static bool look_at_chunk_size(struct operation *op, struct view *v, struct erro
 }
 
 // Each step has its own time limit, because distant config servers need a round trip for each read.
-static bool look(struct operation *op, struct view *v, int round, int64_t limit_ms, struct error *err) {
+[[nodiscard]] static bool look(struct operation *op, struct view *v, int round, int64_t limit_ms, struct error *err) {
   bool again = v->maps->keyframe != v->keyframe;
   // The changes precede the list of collections, so that a page can open on the collection that changed last.
   if (!look_at_changes(op, v, err)) return false;

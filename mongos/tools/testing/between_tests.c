@@ -37,7 +37,7 @@ static const struct shard_call *call_primaries(struct request *r, const struct s
 }
 
 // Fails if the primary of a shard is stalled or locked. A shard that does not reply passes, because it may be electing.
-static bool check_shards_unblocked(struct request *r, struct error *err) {
+[[nodiscard]] static bool check_shards_unblocked(struct request *r, struct error *err) {
   struct operation *op = r->op;
   struct shard_type *shards;
   size_t n;
@@ -51,7 +51,7 @@ static bool check_shards_unblocked(struct request *r, struct error *err) {
   return true;
 }
 
-static bool list_collections(struct operation *op, struct reset *x, const char *db, struct error *err) {
+[[nodiscard]] static bool list_collections(struct operation *op, struct reset *x, const char *db, struct error *err) {
   bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "filter", "{", "type", "{",
                           "$ne", "view", "}", "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   const bson_t *reply = own_command(op, x->rt, db, body, err);
@@ -66,7 +66,7 @@ static bool list_collections(struct operation *op, struct reset *x, const char *
   return true;
 }
 
-static bool delete_documents(struct operation *op, struct reset *x, const char *ns, struct error *err) {
+[[nodiscard]] static bool delete_documents(struct operation *op, struct reset *x, const char *ns, struct error *err) {
   bson_t *body = BCON_NEW("delete", BCON_UTF8(namespace_collection(ns)), "deletes", "[", "{", "q", "{", "}", "limit",
                           BCON_INT32(0), "}", "]");
   append_majority(body); // waits only for the commit, because a delay may last for hours
@@ -99,7 +99,7 @@ bool run_end_survivors(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // The writes of disconnected clients would otherwise reach the next test.
-static bool end_survivors_everywhere(struct request *r, struct error *err) {
+[[nodiscard]] static bool end_survivors_everywhere(struct request *r, struct error *err) {
   struct peer_reply *replies;
   size_t n;
   bson_t *body = doc_of_int32(r->op->arena, "_shardletEndSurvivors", 1);

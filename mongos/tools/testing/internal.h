@@ -52,15 +52,15 @@ static inline bool is_rejected(const struct testing *t, enum finding_kind kind) 
 struct tracker *router_tracker_new(struct router *rt);
 
 // settings.c
-bool run_configure(struct request *r, bson_t *reply, struct error *err);
-bool run_label(struct request *r, bson_t *reply, struct error *err);
-bool run_reload(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_configure(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_label(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_reload(struct request *r, bson_t *reply, struct error *err);
 
 // recorders.c: the list of the routers that record.
 void recorders_announce(struct testing *t, const bson_t *settings); // Takes the stored settings. Does not yield.
 void recorders_register(struct request *r);                         // Call it after recording a request. May yield.
 // Returns an array in the operation's arena, or NULL after an error. Call it before asking for the records. May yield.
-const bson_t *recorders_list(struct operation *op, struct router *rt, struct error *err);
+[[nodiscard]] const bson_t *recorders_list(struct operation *op, struct router *rt, struct error *err);
 // Notes the routers that have not answered. Does not yield.
 void recorders_check(struct report_draft *x, const bson_t *recorders);
 // Removes the entries that a cleared report has dealt with. Logs a failure. May yield.
@@ -68,9 +68,11 @@ void recorders_clear(struct operation *op, struct router *rt, const struct repor
 
 // inspect.c: questions about a collection. These functions may yield, and allocate from the operation's arena.
 // Runs a command in the database of `ns`. Destroys `body`. Returns NULL and sets *err on failure.
-const bson_t *command_on(struct operation *op, struct router *rt, const char *ns, bson_t *body, struct error *err);
+[[nodiscard]] const bson_t *command_on(struct operation *op, struct router *rt, const char *ns, bson_t *body,
+                                       struct error *err);
 // Returns the entry of listCollections, which is empty if the collection does not exist. Returns NULL on failure.
-const bson_t *collection_entry(struct operation *op, struct router *rt, const char *ns, struct error *err);
+[[nodiscard]] const bson_t *collection_entry(struct operation *op, struct router *rt, const char *ns,
+                                             struct error *err);
 const bson_t *collection_indexes(struct operation *op, struct router *rt, const char *ns); // empty on failure
 // Adds the unique indexes in an array of specifications to a record. Does not yield.
 void note_unique_indexes(struct records *all, const char *ns, const bson_t *indexes);
@@ -95,7 +97,7 @@ struct finding describe_unique_conflict(struct arena *a, const char *ns, const b
                                         bool index_fails);
 struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bson_t *key);
 // Records the finding and fails with it, if the setting `reject` contains its kind and the request is not exempt.
-bool finding_enforce(const struct request *r, const struct finding *description, struct error *err);
+[[nodiscard]] bool finding_enforce(const struct request *r, const struct finding *description, struct error *err);
 
 // rejections.c
 // The cause, the explanation and the remedy of a rejection that router_limits.c also finds.
@@ -115,7 +117,7 @@ void router_limits_observe(struct request *r, const bson_t *reply, const struct 
 // recorder.c
 // Returns false if it has recorded nothing, and the request repeats no recorded one. May yield.
 bool recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections);
-bool recorder_enforce(struct request *r, struct error *err); // applies the setting `reject`
+[[nodiscard]] bool recorder_enforce(struct request *r, struct error *err); // applies the setting `reject`
 // Searches collections for duplicate _id values before they are emptied, and starts their next generation. `scope` is a
 // namespace, a database, or NULL for all collections. May yield.
 void recorder_before_emptying(struct request *r, const char *scope);
@@ -134,8 +136,8 @@ bool field_has_few_values(const struct collection_record *c, const struct field_
 void transaction_note_statement(const struct request *r);
 // Notes that a statement of a transaction has written `n` documents of a sharded collection.
 void transaction_note_write(const struct request *r, const struct statement *s, const struct shard_key *key, int64_t n);
-bool transaction_enforce(const struct request *r, const struct statement *s, const struct shard_key *key,
-                         struct error *err);
+[[nodiscard]] bool transaction_enforce(const struct request *r, const struct statement *s, const struct shard_key *key,
+                                       struct error *err);
 // Remembers a collection that a rule must shard (`created`) or spread when the transaction has committed.
 void transaction_defer(const struct request *r, const char *ns, bool created);
 void transaction_note_creation(const struct request *r); // a rule has created a collection on its behalf
@@ -157,11 +159,12 @@ const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns,
 
 // key_index.c
 const char *default_index_name(struct arena *a, const bson_t *key);
-bool key_index_create(struct request *r, const char *ns, const bson_t *key, const char *name, struct error *err);
+[[nodiscard]] bool key_index_create(struct request *r, const char *ns, const bson_t *key, const char *name,
+                                    struct error *err);
 // Returns whether the specifications define an index on exactly the key, with an option or with another name.
 bool key_index_is_redefined(struct arena *a, const bson_t *indexes, const bson_t *key);
 // Replaces the plain index of the key in the request's collection with a substitute. May yield.
-bool key_index_make_room(struct request *r, const bson_t *key, struct error *err);
+[[nodiscard]] bool key_index_make_room(struct request *r, const bson_t *key, struct error *err);
 void key_index_drop_substitute(struct request *r);                        // may yield
 bool key_index_drop(struct request *r, const char *ns, const char *name); // may yield
 // Notes that the application has requested these indexes, so that key_index_drop_added() keeps them. May yield.
@@ -184,15 +187,15 @@ enum requested requested_of(struct request *r, const struct placement *p); // of
 
 // unshard.c: both functions yield.
 // Refreshes the cache and looks up the placement. Another router may have sharded or unsharded the collection.
-bool current_placement(struct request *r, const char *ns, struct placement *p, struct error *err);
+[[nodiscard]] bool current_placement(struct request *r, const char *ns, struct placement *p, struct error *err);
 enum unshard_way {
   UNSHARD_UNNOTICED,  // the collection keeps its UUID and its snapshots if possible
   UNSHARD_FOR_NEW_USE // the next command replaces the collection or its key anyway
 };
-bool unshard(struct request *r, const struct placement *p, enum unshard_way way, struct error *err);
+[[nodiscard]] bool unshard(struct request *r, const struct placement *p, enum unshard_way way, struct error *err);
 
 // rules.c
-bool rules_admit(struct request *r, struct error *err);
+[[nodiscard]] bool rules_admit(struct request *r, struct error *err);
 // Records a failed command if it has requested a unique index that the collection's key forbids. Does nothing if
 // rules_admit() has examined the command. May yield.
 void rules_note_rejected_index(struct request *r);
@@ -210,12 +213,12 @@ void order_admit(struct request *r);
 void order_finish(struct request *r, bson_t *reply);
 
 // between_tests.c
-bool run_end_survivors(struct request *r, bson_t *reply, struct error *err);
-bool run_reset(struct request *r, bson_t *reply, struct error *err);
-bool run_expire(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_end_survivors(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_reset(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_expire(struct request *r, bson_t *reply, struct error *err);
 
 // report.c
-bool run_report(struct request *r, bson_t *reply, struct error *err);
-bool run_export_records(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_report(struct request *r, bson_t *reply, struct error *err);
+[[nodiscard]] bool run_export_records(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -22,7 +22,8 @@ enum {
   RETRY_MS = 200,
 };
 
-static bool update_settings(struct operation *op, struct router *rt, const bson_t *update, struct error *err) {
+[[nodiscard]] static bool update_settings(struct operation *op, struct router *rt, const bson_t *update,
+                                          struct error *err) {
   const bson_t *reply;
   bson_t *body = ARENA_BCON(op->arena, "findAndModify", SETTINGS_COLLECTION, "query", "{", "_id", "settings", "}",
                             "update", BCON_DOCUMENT((bson_t *)update), "fields", "{", "_id", BCON_INT32(1), "}");

@@ -44,7 +44,7 @@ static bool take_saved_chaos(void *ctx, struct arena *a, const bson_t *saved) {
   return true;
 }
 
-static bool gather(struct report *x, struct error *err) {
+[[nodiscard]] static bool gather(struct report *x, struct error *err) {
   struct router *rt = router_of(x->r);
   bool clear = doc_bool(x->r->body, "clear", false);
   bson_t *body = arena_bson(x->draft.arena), *own = arena_bson(x->draft.arena);
@@ -257,8 +257,8 @@ static void append_collection(struct report *x, struct collection_record *c) {
 }
 
 // Gives each call its own arena.
-static bool each_collection(struct report *x, void (*fn)(struct report *x, struct collection_record *c),
-                            struct error *err) {
+[[nodiscard]] static bool each_collection(struct report *x, void (*fn)(struct report *x, struct collection_record *c),
+                                          struct error *err) {
   struct operation *op = x->r->op;
   struct pointers all = draft_collections(&x->draft);
   for (size_t i = 0; i < all.n; i++) {
@@ -271,7 +271,7 @@ static bool each_collection(struct report *x, void (*fn)(struct report *x, struc
   return true;
 }
 
-static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
   map_each(x->draft.all->findings, note_obstacle, x->draft.all);
   find_patterns(x);
   if (!each_collection(x, join_family, err)) return false;
@@ -375,7 +375,7 @@ static void note_used_rule(struct report *x, struct collection_record *c) {
   if (pattern != NULL) map_puts(x->used_patterns, pattern, x);
 }
 
-static bool build(struct report *x, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool build(struct report *x, bson_t *reply, struct error *err) {
   struct operation *op = x->r->op;
   struct router *rt = router_of(x->r);
   bool clear = doc_bool(x->r->body, "clear", false);

@@ -58,14 +58,15 @@ bool testing_holds_claim(const struct router *rt, const struct operation *op) {
   return search.found;
 }
 
-static bool await_claims(struct operation *op, struct testing *t, const char *ns, struct error *err) {
+[[nodiscard]] static bool await_claims(struct operation *op, struct testing *t, const char *ns, struct error *err) {
   while (map_gets(t->creating, ns) != NULL) {
     if (!event_wait(op, &t->created, err)) return false;
   }
   return true;
 }
 
-static bool claim(struct operation *op, struct testing *t, const char *ns, const struct request *r, struct error *err) {
+[[nodiscard]] static bool claim(struct operation *op, struct testing *t, const char *ns, const struct request *r,
+                                struct error *err) {
   if (!await_claims(op, t, ns, err)) return false;
   struct claim *c = object_new(sizeof *c);
   *c = (struct claim){.op = op, .r = r};
@@ -89,7 +90,8 @@ static void note_outcome(struct testing *t, const char *ns, const bson_t *key, c
     c->reason = arena_strdup(t->tracker->records->arena, reason);
 }
 
-static bool shard(struct operation *op, struct testing *t, const char *ns, const bson_t *key, struct error *err) {
+[[nodiscard]] static bool shard(struct operation *op, struct testing *t, const char *ns, const bson_t *key,
+                                struct error *err) {
   bson_t *body = BCON_NEW("shardCollection", BCON_UTF8(ns), "key", BCON_DOCUMENT((bson_t *)key), "collation", "{",
                           "locale", "simple", "}");
   append_majority(body); // waits only for the commit, because the secondaries may be delayed for hours
@@ -154,7 +156,7 @@ static bool has_conflict(struct request *r, const char *ns, const bson_t *indexe
 
 // A collection with documents needs the index of its key first. Another router may create a unique index at any moment,
 // and then the collection stays unsharded.
-static bool shard_with_index(struct request *r, const char *ns, const bson_t *key, struct error *err) {
+[[nodiscard]] static bool shard_with_index(struct request *r, const char *ns, const bson_t *key, struct error *err) {
   struct testing *t = testing_of(r);
   const char *name = default_index_name(r->op->arena, key);
   if (shard(r->op, t, ns, key, err)) return true;
@@ -236,8 +238,8 @@ bool testing_excuses_stale(const struct request *r, const struct error *err) {
   return !migrated && rule_for(r->op->arena, testing_of(r), ns, &is_default) != NULL;
 }
 
-static bool create_sharded(struct operation *op, struct testing *t, const char *ns, const bson_t *key,
-                           struct error *err) {
+[[nodiscard]] static bool create_sharded(struct operation *op, struct testing *t, const char *ns, const bson_t *key,
+                                         struct error *err) {
   const bson_t *entry = collection_entry(op, t->rt, ns, err);
   if (entry == NULL || !bson_empty(entry)) return entry != NULL;
   if (shard(op, t, ns, key, err)) {
@@ -250,7 +252,7 @@ static bool create_sharded(struct operation *op, struct testing *t, const char *
 }
 
 // Shards a collection whose key was postponed in vain, because its first write has come before any unique index.
-static bool shard_postponed(struct request *r, const char *ns, struct error *err) {
+[[nodiscard]] static bool shard_postponed(struct request *r, const char *ns, struct error *err) {
   struct testing *t = testing_of(r);
   postponed_note_needed(t, ns);
   if (r->autocommit_given) {
@@ -265,8 +267,8 @@ static bool shard_postponed(struct request *r, const char *ns, struct error *err
 
 // Returns collection_entry() after the claims on the collection have ended. With realisticFailures, the DDL command that
 // holds a claim may be waiting for the request's transaction, which therefore waits only until the collection exists.
-static const bson_t *await_entry(struct operation *op, struct testing *t, const struct request *r, const char *ns,
-                                 struct error *err) {
+[[nodiscard]] static const bson_t *await_entry(struct operation *op, struct testing *t, const struct request *r,
+                                               const char *ns, struct error *err) {
   if (!realistic_failures || r == NULL || !r->autocommit_given)
     return await_claims(op, t, ns, err) ? collection_entry(op, t->rt, ns, err) : NULL;
   for (;;) {
@@ -318,8 +320,8 @@ static bool has_unique_index(const bson_t *indexes) {
 }
 
 // The claim keeps the collection unsharded until the index exists.
-static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t *rule, bool is_default,
-                          struct error *err) {
+[[nodiscard]] static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t *rule, bool is_default,
+                                        struct error *err) {
   struct testing *t = testing_of(r);
   struct arena *a = r->op->arena;
   struct placement p;
@@ -345,7 +347,8 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
 }
 
 // The claim lasts until rules_finish() has dropped the substitute index.
-static bool admit_key_index(struct request *r, const bson_t *indexes, const bson_t *key, struct error *err) {
+[[nodiscard]] static bool admit_key_index(struct request *r, const bson_t *indexes, const bson_t *key,
+                                          struct error *err) {
   struct testing *t = testing_of(r);
   struct placement p;
   if (is_claimed_by(t, r->ns, r->op) || !key_index_is_redefined(r->op->arena, indexes, key)) return true;
@@ -355,7 +358,8 @@ static bool admit_key_index(struct request *r, const bson_t *indexes, const bson
 }
 
 // Under an explicit rule the collection stays sharded, and the command fails as it does on MongoDB.
-static bool admit_unsharded_only(struct request *r, const struct finding *f, const char *reason, struct error *err) {
+[[nodiscard]] static bool admit_unsharded_only(struct request *r, const struct finding *f, const char *reason,
+                                               struct error *err) {
   struct testing *t = testing_of(r);
   struct placement p;
   bool is_default;
@@ -377,7 +381,7 @@ static const char *target_namespace(const struct request *r, const bson_iter_t *
 }
 
 // $merge reads the key of its target before it writes, so a new target must be sharded first.
-static bool admit_merge(struct request *r, const bson_iter_t *stage, struct error *err) {
+[[nodiscard]] static bool admit_merge(struct request *r, const bson_iter_t *stage, struct error *err) {
   bson_iter_t into;
   struct placement p;
   bool is_default;
@@ -387,7 +391,7 @@ static bool admit_merge(struct request *r, const bson_iter_t *stage, struct erro
          placement_get(r->op, router_of(r), ns, true, &p, err);
 }
 
-static bool admit_aggregate(struct request *r, struct error *err) {
+[[nodiscard]] static bool admit_aggregate(struct request *r, struct error *err) {
   struct arena *a = r->op->arena;
   bson_t stages;
   bson_iter_t stage;
@@ -403,7 +407,7 @@ static bool admit_aggregate(struct request *r, struct error *err) {
 }
 
 // The application's own shardCollection takes precedence over shardAll.
-static bool admit_shard_collection(struct request *r, struct error *err) {
+[[nodiscard]] static bool admit_shard_collection(struct request *r, struct error *err) {
   struct testing *t = testing_of(r);
   struct placement p;
   bool is_default;

@@ -30,7 +30,7 @@ const struct testing_settings *testing_settings(const struct router *rt) {
 // --- the commands ---
 
 // The version starts at the current time, so that it also increases if somebody has deleted the document.
-static bool store(struct request *r, const bson_t *changes, struct error *err) {
+[[nodiscard]] static bool store(struct request *r, const bson_t *changes, struct error *err) {
   struct arena *a = r->op->arena;
   struct router *rt = router_of(r);
   bson_t *body = arena_bson(a), *literals = arena_bson(a), *reload = arena_bson(a), literal;

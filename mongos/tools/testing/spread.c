@@ -28,8 +28,8 @@ static const struct routing *routing_with_one_chunk(const struct testing *t, con
 }
 
 // Returns up to MAX_VALUES evenly spaced key values in ascending order, as an array of {f0, f1, ...}.
-static const bson_t *distinct_values(struct request *r, const char *ns, const struct shard_key *key,
-                                     struct error *err) {
+[[nodiscard]] static const bson_t *distinct_values(struct request *r, const char *ns, const struct shard_key *key,
+                                                   struct error *err) {
   struct arena *a = r->op->arena;
   bson_t *values = arena_bson(a), *stages = arena_bson(a);
   for (size_t i = 0; i < key->n; i++) {
@@ -59,8 +59,8 @@ static const bson_t *bound_at(struct arena *a, const struct shard_key *key, cons
 }
 
 // The first part stays where it is, and each other shard gets one part. moveRange splits the chunk itself.
-static bool move_parts(struct request *r, const struct placement *p, const bson_t *values, bool *done,
-                       struct error *err) {
+[[nodiscard]] static bool move_parts(struct request *r, const struct placement *p, const bson_t *values, bool *done,
+                                     struct error *err) {
   struct arena *a = r->op->arena;
   const struct shard_key *key = placement_key(p);
   struct shard_type *shards;
@@ -87,7 +87,7 @@ static bool move_parts(struct request *r, const struct placement *p, const bson_
 }
 
 // The last lookup refreshes the cache, so that the next transaction does not start with a stale version.
-static bool spread(struct request *r, const char *ns, bool *done, struct error *err) {
+[[nodiscard]] static bool spread(struct request *r, const char *ns, bool *done, struct error *err) {
   struct placement p;
   if (!placement_get(r->op, router_of(r), ns, false, &p, err)) return false;
   if (!placement_sharded(&p) || chunk_map_count(p.routing->chunks) > 1) return true;

@@ -72,8 +72,8 @@ static bool is_answered(const struct router *rt, const struct role *role, const 
 }
 
 // Requires the same privileges as a member does. The router's dispatcher does not know most of these commands.
-static bool authorize(struct router *rt, struct operation *op, struct connection *c, const struct message *m,
-                      struct error *err) {
+[[nodiscard]] static bool authorize(struct router *rt, struct operation *op, struct connection *c,
+                                    const struct message *m, struct error *err) {
   struct request r = {.op = op, .daemon = rt, .conn = c};
   if (!request_parse(&r, m, NULL, err)) return false;
   r.command = &(struct command){.name = r.name, .definition = command_definition_of(r.name)};

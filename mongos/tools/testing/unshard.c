@@ -40,7 +40,7 @@ static bool has_orphans(struct request *r, const struct placement *p, const char
                          shard_key_global_max(key, r->op->arena));
 }
 
-static bool move_home(struct request *r, const struct placement *p, struct stray *s, struct error *err) {
+[[nodiscard]] static bool move_home(struct request *r, const struct placement *p, struct stray *s, struct error *err) {
   const bson_t *min, *max;
   if (has_orphans(r, p, s->home) && (!orphans_release(r->op, router_of(r), p->ns) || has_orphans(r, p, s->home)))
     return error_set(err, ERR_OrphanedRangeCleanUpFailed, "The orphans on %s cannot be deleted yet", s->home);
@@ -52,7 +52,8 @@ static bool move_home(struct request *r, const struct placement *p, struct stray
   return own_command(r->op, router_of(r), "admin", body, err) != NULL;
 }
 
-static bool make_unsplittable(struct request *r, const struct placement *p, const char *home, struct error *err) {
+[[nodiscard]] static bool make_unsplittable(struct request *r, const struct placement *p, const char *home,
+                                            struct error *err) {
   struct arena *a = r->op->arena;
   const struct shard_key *key = placement_key(p);
   bson_t *body = ARENA_BCON(a, "mergeChunks", BCON_UTF8(p->ns), "bounds", "[",
@@ -67,7 +68,7 @@ static bool make_unsplittable(struct request *r, const struct placement *p, cons
 
 // Failures are normal. Applications create their indexes concurrently, and each index aborts a migration. Another router
 // may also be unsharding the collection.
-static bool gather_on(struct request *r, const char *ns, const char *home, struct error *err) {
+[[nodiscard]] static bool gather_on(struct request *r, const char *ns, const char *home, struct error *err) {
   for (int steps = 0, failures = 0; steps < MAX_STEPS; steps++) {
     struct placement p;
     struct stray s = {.home = home};
@@ -84,7 +85,7 @@ static bool gather_on(struct request *r, const char *ns, const char *home, struc
 }
 
 // If a cursor keeps orphans on the primary shard, another shard takes the collection.
-static bool unshard_in_place(struct request *r, const struct placement *p, struct error *err) {
+[[nodiscard]] static bool unshard_in_place(struct request *r, const struct placement *p, struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (gather_on(r, p->ns, p->primary, err)) return true;
@@ -97,7 +98,7 @@ static bool unshard_in_place(struct request *r, const struct placement *p, struc
   return error_set(err, ERR_OrphanedRangeCleanUpFailed, "Cursors read orphans on all shards");
 }
 
-static bool unshard_by_copy(struct request *r, const struct placement *p, struct error *err) {
+[[nodiscard]] static bool unshard_by_copy(struct request *r, const struct placement *p, struct error *err) {
   struct error ignored;
   for (int tries = 1;; tries++) {
     bson_t *command = BCON_NEW("unshardCollection", BCON_UTF8(p->ns), "toShard", BCON_UTF8(p->primary));

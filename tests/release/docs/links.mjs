@@ -63,7 +63,7 @@ function checkFunctions(row, text) {
   check(names.length && links.length, `${GUIDE}: ${row} must name a function and its file`);
   for (const [, link] of links) {
     const file = path.resolve(root, 'common', link), source = fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '';
-    for (const [, name] of names) check(new RegExp(`^\\w[\\w *]*[ *]${name}\\(`, 'm').test(source), `${GUIDE}: ${row} names ${name}(), which ${link} lacks`);
+    for (const [, name] of names) check(new RegExp(`^(\\[\\[nodiscard]]\\s)?(\\w[\\w *]*[ *])?${name}\\(`, 'm').test(source), `${GUIDE}: ${row} names ${name}(), which ${link} lacks`);
   }
 }
 

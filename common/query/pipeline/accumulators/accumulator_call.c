@@ -31,7 +31,7 @@ bool accumulator_parse(struct arena *a, const char *op, const bson_value_t *arg,
   return out->input != NULL;
 }
 
-static bool check_field_name(const char *name, struct error *err) {
+[[nodiscard]] static bool check_field_name(const char *name, struct error *err) {
   if (strchr(name, '.')) return error_set(err, 40235, "The field name '%s' cannot contain '.'", name);
   if (name[0] == '$') return error_set(err, 40236, "The field name '%s' cannot be an operator name", name);
   return true;

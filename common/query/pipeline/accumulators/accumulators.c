@@ -14,18 +14,18 @@ static void result_held(struct accumulator *a, struct arena *scratch, bson_value
   *out = a->any ? a->held.value : value_null();
 }
 
-static bool bad_partial(const struct accumulator *a, struct error *err) {
+[[nodiscard]] static bool bad_partial(const struct accumulator *a, struct error *err) {
   return error_set(err, ERR_InternalError, "a partial result of %s has not the expected form", a->type->name);
 }
 
 // --- $sum, $count ---
 
-static bool add_sum(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_sum(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (value_is_number(v)) number_sum_add(&a->sum, v);
   return true;
 }
 
-static bool merge_sum(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_sum(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   return number_sum_merge(&a->sum, partial) || bad_partial(a, err);
 }
 
@@ -37,7 +37,7 @@ static void partial_sum(struct accumulator *a, struct arena *scratch, bson_value
   *out = number_sum_save(&a->sum, scratch);
 }
 
-static bool add_count(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_count(struct accumulator *a, const bson_value_t *v, struct error *err) {
   bson_value_t one = value_int32(1);
   number_sum_add(&a->sum, &one);
   return true;
@@ -45,14 +45,14 @@ static bool add_count(struct accumulator *a, const bson_value_t *v, struct error
 
 // --- $avg: keeps the sum and the count ---
 
-static bool add_avg(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_avg(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_number(v)) return true;
   number_sum_add(&a->sum, v);
   a->count++;
   return true;
 }
 
-static bool merge_avg(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_avg(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   bson_value_t sum;
   if (!value_is_doc(partial)) return bad_partial(a, err);
   const bson_t *doc = VALUE_DOC(partial);
@@ -106,12 +106,12 @@ static inline int compare_with_held(const struct accumulator *a, const bson_valu
   return value_compare_by(a->collation, v, held);
 }
 
-static bool add_min(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_min(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_nullish(v) && (!a->any || compare_with_held(a, v) < 0)) hold(a, v);
   return true;
 }
 
-static bool add_max(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_max(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_nullish(v) && (!a->any || compare_with_held(a, v) > 0)) hold(a, v);
   return true;
 }
@@ -121,12 +121,12 @@ static void hold_or_null(struct accumulator *a, const bson_value_t *v) {
   hold(a, value_is_missing(v) ? &null : v);
 }
 
-static bool add_first(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_first(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!a->any) hold_or_null(a, v);
   return true;
 }
 
-static bool add_last(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_last(struct accumulator *a, const bson_value_t *v, struct error *err) {
   hold_or_null(a, v);
   return true;
 }
@@ -141,7 +141,7 @@ static void append(struct accumulator *a, const bson_value_t *v) {
   a->bytes = a->list->len;
 }
 
-static bool add_push(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_push(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_missing(v)) append(a, v);
   return true;
 }
@@ -169,7 +169,7 @@ static bool claim_value(struct accumulator *a, const bson_value_t *v) {
   return element_set_add(a->seen, a->collation, &list, v, at.end);
 }
 
-static bool add_to_set(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_to_set(struct accumulator *a, const bson_value_t *v, struct error *err) {
   enum { SLOT_BYTES = 64 }; // the most that the hash table needs for an element
   if (value_is_missing(v) || !claim_value(a, v)) return true;
   append(a, v);
@@ -177,7 +177,7 @@ static bool add_to_set(struct accumulator *a, const bson_value_t *v, struct erro
   return true;
 }
 
-static bool merge_list(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_list(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   if (!value_is_array(partial)) return bad_partial(a, err);
   for (bson_iter_t it = value_elements(partial); bson_iter_next(&it);) {
     if (!a->type->add(a, bson_iter_value(&it), err) || !budget_spend(a->call ? a->call->budget : NULL, 2, err))
@@ -192,7 +192,7 @@ static void result_list(struct accumulator *a, struct arena *scratch, bson_value
 
 // --- $stdDevPop, $stdDevSamp ---
 
-static bool add_std_dev(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_std_dev(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_number(v)) return true;
   double x = value_double(v), distance = x - a->mean;
   a->count++;
@@ -202,7 +202,7 @@ static bool add_std_dev(struct accumulator *a, const bson_value_t *v, struct err
 }
 
 // Chan's formula for joining two runs of Welford's algorithm.
-static bool merge_std_dev(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_std_dev(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   if (!value_is_doc(partial)) return bad_partial(a, err);
   const bson_t *doc = VALUE_DOC(partial);
   int64_t count = doc_i64(doc, "count", 0);
@@ -245,7 +245,7 @@ static bson_value_t join_fields(const struct accumulator *a, struct arena *scrat
   return object_end(&joined);
 }
 
-static bool add_merge_objects(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_merge_objects(struct accumulator *a, const bson_value_t *v, struct error *err) {
   enum { WORTH_IT = 64 * 1024 };
   if (value_is_nullish(v)) return true;
   if (!value_is_doc(v)) {

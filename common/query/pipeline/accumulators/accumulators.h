@@ -87,23 +87,24 @@ const struct accumulator_type *accumulator_find(const char *name);
 void accumulator_init(struct accumulator *a, const struct accumulator_type *type, struct arena *arena);
 
 // Parses {op: arg}. If `merging` is set, `arg` comes from accumulator_merging_call(). Errors have MongoDB's codes.
-bool accumulator_parse(struct arena *a, const char *op, const bson_value_t *arg, bool merging, struct variables *vars,
-                       struct accumulator_call *out, struct error *err);
+[[nodiscard]] bool accumulator_parse(struct arena *a, const char *op, const bson_value_t *arg, bool merging,
+                                     struct variables *vars, struct accumulator_call *out, struct error *err);
 // Works like accumulator_parse() for a field of $group, which has the form name: {op: arg}.
-bool accumulator_parse_field(struct arena *a, const char *name, const bson_value_t *spec, bool merging,
-                             struct variables *vars, struct accumulator_call *out, struct error *err);
+[[nodiscard]] bool accumulator_parse_field(struct arena *a, const char *name, const bson_value_t *spec, bool merging,
+                                           struct variables *vars, struct accumulator_call *out, struct error *err);
 // Builds the call with which a router merges the partial values in the documents' field `name`.
 void accumulator_merging_call(const struct accumulator_call *c, const char *name, bson_t *out);
 // Starts an accumulator for the group with this _id, which is missing if there is no group. `c` must outlive the
 // accumulator.
-bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, const bson_value_t *id,
-                       struct arena *arena, struct arena *scratch, struct error *err);
-bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err);
+[[nodiscard]] bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, const bson_value_t *id,
+                                     struct arena *arena, struct arena *scratch, struct error *err);
+[[nodiscard]] bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err);
 // Evaluates the call's input on a document, and adds the result. With `merge`, that result is a partial value.
-bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err);
+[[nodiscard]] bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch,
+                                    struct error *err);
 // Computes the accumulator's result, or its partial value if `partial` is set.
-bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
-                        struct error *err);
+[[nodiscard]] bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                                      struct error *err);
 
 // Stores a copy of `v` in a->held. `v` must not point into the value that it replaces.
 static inline void accumulator_hold(struct accumulator *a, const bson_value_t *v) {
@@ -119,8 +120,8 @@ static inline void accumulator_hold(struct accumulator *a, const bson_value_t *v
 
 // Checks the arguments of $median and $percentile, which the expressions of these names share. Stores the `p` of
 // $percentile in *out.
-bool accumulator_check_quantiles(const bson_value_t *v, struct arena *a, struct accumulator_call *out,
-                                 struct error *err);
-bool accumulator_check_method(const char *name, const bson_value_t *v, struct error *err);
+[[nodiscard]] bool accumulator_check_quantiles(const bson_value_t *v, struct arena *a, struct accumulator_call *out,
+                                               struct error *err);
+[[nodiscard]] bool accumulator_check_method(const char *name, const bson_value_t *v, struct error *err);
 
 #endif

@@ -15,7 +15,7 @@ static struct budget *budget_of(const struct accumulator *a) {
   return a->call ? a->call->budget : NULL;
 }
 
-static bool merge_ranking(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_ranking(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   bool ok = ranking_merge(a->ranking, budget_of(a), partial);
   a->bytes = ranking_bytes(a->ranking);
   return ok || error_set(err, ERR_InternalError, "a partial result of %s has not the expected form", a->type->name);
@@ -60,7 +60,7 @@ static bool add_ranked(struct accumulator *a, struct buf *key, const bson_value_
 
 // --- $top, $bottom: by the document's sort key ---
 
-static bool add_sorted(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_sorted(struct accumulator *a, const bson_value_t *v, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   struct error why;
   // MongoDB accepts an ambiguous path here.
@@ -71,7 +71,7 @@ static bool add_sorted(struct accumulator *a, const bson_value_t *v, struct erro
 
 // --- $firstN, $lastN: in input order ---
 
-static bool add_arrival(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_arrival(struct accumulator *a, const bson_value_t *v, struct error *err) {
   struct buf none = {0};
   return add_ranked(a, &none, v);
 }
@@ -86,7 +86,7 @@ static void keep_greatest(struct accumulator *a, int64_t n) {
   a->ranking = ranking_new(a->arena, (size_t)n, KEEP_GREATEST, a->collation);
 }
 
-static bool add_value(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_value(struct accumulator *a, const bson_value_t *v, struct error *err) {
   return value_is_nullish(v) || add_arrival(a, v, err);
 }
 
@@ -96,13 +96,13 @@ static void begin_quantiles(struct accumulator *a, int64_t n) {
   a->quantiles = quantiles_new(a->arena);
 }
 
-static bool add_quantile(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_quantile(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (value_is_number(v)) quantiles_add(a->quantiles, value_double(v));
   a->bytes = quantiles_bytes(a->quantiles);
   return true;
 }
 
-static bool merge_quantiles(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_quantiles(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   bool ok = quantiles_merge(a->quantiles, partial);
   a->bytes = quantiles_bytes(a->quantiles);
   return ok || error_set(err, ERR_InternalError, "a partial result of %s has not the expected form", a->type->name);
@@ -195,7 +195,7 @@ static bool parse_several(struct accumulator_parser *p, const bson_value_t *arg,
          parse_input(p, &args[1].v, out);
 }
 
-static bool bad_quantile(int32_t code, const bson_value_t *found, struct arena *a, struct error *err) {
+[[nodiscard]] static bool bad_quantile(int32_t code, const bson_value_t *found, struct arena *a, struct error *err) {
   return error_set(err, code, "The $percentile 'p' field must be an array of numbers from [0.0, 1.0], but found: %s",
                    value_text(a, found));
 }

@@ -85,14 +85,15 @@ static bson_value_t arguments(struct arena *a, const bson_value_t *first, const 
   return value_array(list);
 }
 
-static bool call(const struct accumulator *a, const struct script *s, bson_value_t args, struct arena *scratch,
-                 bson_value_t *out, struct error *err) {
+[[nodiscard]] static bool call(const struct accumulator *a, const struct script *s, bson_value_t args,
+                               struct arena *scratch, bson_value_t *out, struct error *err) {
   return script_run(s, SCRIPT_CALL, NULL, &args, a->call->budget, scratch, out, err);
 }
 
 // --- $accumulator: a->held is the state ---
 
-static bool start_state(struct accumulator *a, const bson_value_t *id, struct arena *scratch, struct error *err) {
+[[nodiscard]] static bool start_state(struct accumulator *a, const bson_value_t *id, struct arena *scratch,
+                                      struct error *err) {
   const struct accumulator_scripts *s = a->call->scripts;
   const bson_t *none = arena_bson(scratch);
   const bson_t *fields =
@@ -105,7 +106,7 @@ static bool start_state(struct accumulator *a, const bson_value_t *id, struct ar
   return true;
 }
 
-static bool fold(struct accumulator *a, struct error *err) {
+[[nodiscard]] static bool fold(struct accumulator *a, struct error *err) {
   if (!a->n) return true;
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_value_t calls = value_array(a->list), state;
@@ -117,13 +118,13 @@ static bool fold(struct accumulator *a, struct error *err) {
   return true;
 }
 
-static bool add_arguments(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_arguments(struct accumulator *a, const bson_value_t *v, struct error *err) {
   if (!value_is_array(v)) return error_set(err, 4544712, "'accumulateArgs' of $accumulator must be an array");
   queue(a, v);
   return a->list->len < a->held.holder->len + FOLD_BYTES || fold(a, err);
 }
 
-static bool merge_state(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+[[nodiscard]] static bool merge_state(struct accumulator *a, const bson_value_t *partial, struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_value_t state = value_is_missing(partial) ? value_null() : *partial;
   if (!fold(a, err) ||
@@ -133,8 +134,8 @@ static bool merge_state(struct accumulator *a, const bson_value_t *partial, stru
   return true;
 }
 
-static bool finish_state(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
-                         struct error *err) {
+[[nodiscard]] static bool finish_state(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                                       struct error *err) {
   const struct script *finalize = &a->call->scripts->finalize;
   if (!fold(a, err)) return false;
   *out = a->held.value;
@@ -144,13 +145,15 @@ static bool finish_state(struct accumulator *a, bool partial, struct arena *scra
 
 // --- reduce: a->held is the key, and each result is queued as a further value ---
 
-static bool start_reduce(struct accumulator *a, const bson_value_t *id, struct arena *scratch, struct error *err) {
+[[nodiscard]] static bool start_reduce(struct accumulator *a, const bson_value_t *id, struct arena *scratch,
+                                       struct error *err) {
   bson_value_t key = value_is_missing(id) ? value_null() : *id;
   accumulator_hold(a, &key);
   return true;
 }
 
-static bool reduce(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out, struct error *err) {
+[[nodiscard]] static bool reduce(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                                 struct error *err) {
   struct evaluation v = {.scratch = scratch};
   struct array_builder reversed; // MongoDB passes the values in reverse order
   bson_value_t values = value_array(a->list);
@@ -162,7 +165,7 @@ static bool reduce(struct accumulator *a, bool partial, struct arena *scratch, b
   return call(a, &a->call->scripts->merge, arguments(scratch, &a->held.value, &values), scratch, out, err);
 }
 
-static bool add_value(struct accumulator *a, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool add_value(struct accumulator *a, const bson_value_t *v, struct error *err) {
   queue(a, v);
   if (a->list->len < 2 * a->joined + REDUCE_BYTES) return true;
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();

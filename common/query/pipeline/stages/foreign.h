@@ -15,7 +15,7 @@ bool stage_check_sub_pipeline(struct stage_parser *p, const char *stage, const b
 bool stage_take_collection(struct stage_parser *p, const char *stage, const char *name, const bson_value_t *v,
                            const char **to);
 // Checks that the string `path` is a valid field path. The fields of a DBRef are allowed.
-bool stage_check_path(const bson_value_t *path, struct error *err);
+[[nodiscard]] bool stage_check_path(const bson_value_t *path, struct error *err);
 // Whether a sub-pipeline begins with $documents and needs no collection.
 bool stages_make_documents(const bson_t *stages);
 // Returns true if the stages, or a part of a stage, contain $sample, $sampleRate or $rand.

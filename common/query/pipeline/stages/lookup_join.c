@@ -183,11 +183,11 @@ static struct asking *asking_for(const struct join *j, const bson_value_t *v, st
   return map_get(j->asking, key->data, key->len);
 }
 
-static bool continues(const struct join *j, struct error *err) {
+[[nodiscard]] static bool continues(const struct join *j, struct error *err) {
   return budget_check(pipeline_budget(j->stage->pipeline), err);
 }
 
-static bool ask_for_values(struct join *j, const bson_t *values, struct probe *p, struct error *err) {
+[[nodiscard]] static bool ask_for_values(struct join *j, const bson_t *values, struct probe *p, struct error *err) {
   for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (!continues(j, err)) return false;
     const bson_value_t *v = bson_iter_value(&it);
@@ -203,7 +203,7 @@ static bool ask_for_values(struct join *j, const bson_t *values, struct probe *p
   return true;
 }
 
-static struct probe *probe_of(struct join *j, const bson_t *doc, struct error *err) {
+[[nodiscard]] static struct probe *probe_of(struct join *j, const bson_t *doc, struct error *err) {
   const bson_t *values = join_values(j->arena, doc, j->local);
   buf_clear(&j->key);
   key_append_doc(&j->key, values, NULL);
@@ -236,7 +236,7 @@ static void begin_batch(struct join *j) {
   j->apart &= j->limit > 0;
 }
 
-static bool take_docs(struct join *j, struct error *err) {
+[[nodiscard]] static bool take_docs(struct join *j, struct error *err) {
   for (size_t bytes = 0; j->n_docs < j->want && bytes < memory_for_batch((size_t)tunables.join_batch_bytes);) {
     const bson_t *doc;
     if (!stage_pull(j->stage, &doc, err)) return false;
@@ -290,7 +290,7 @@ static void add_partner(struct join *j, const bson_t *doc) {
   ARENA_PUSH(j->arena, j->partners, j->n_partners, j->cap_partners, doc);
 }
 
-static bool open_read(struct join *j, const bson_t *filter, int64_t limit, struct error *err) {
+[[nodiscard]] static bool open_read(struct join *j, const bson_t *filter, int64_t limit, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
   const bson_t *stages = match_stages(j->arena, filter);
   if (j->restriction) stages = stages_with_match(j->arena, stages, j->restriction);
@@ -299,7 +299,7 @@ static bool open_read(struct join *j, const bson_t *filter, int64_t limit, struc
   return host->open(host->ctx, j->collection, all.bson, j->restriction ? stage_let(j->stage) : NULL, &j->read, err);
 }
 
-static bool take_partners(struct join *j, struct error *err) {
+[[nodiscard]] static bool take_partners(struct join *j, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
   const bson_t *filter = join_filter(j->arena, j->foreign, j->values.bson, err);
   int64_t left = j->limit ? (j->limit + SPARE_PARTNERS) * (int64_t)j->n_docs : INT64_MAX;

@@ -12,7 +12,7 @@ const bson_t *join_values(struct arena *a, const bson_t *doc, const char *path);
 // Returns a filter for the documents in which `path` equals one of the values. A regular expression is compared as a
 // value.
 // Returns NULL if the command has exceeded its memory limit.
-const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values, struct error *err);
+[[nodiscard]] const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values, struct error *err);
 
 struct join;
 // Creates a join whose local documents come from the stage's input.
@@ -22,7 +22,7 @@ struct join *join_new(struct stage *s, const char *collection, const char *local
 void join_restrict(struct join *j, const bson_t *filter, int64_t limit);
 // join_next() returns the next local document, and join_partner() returns its partners one by one. Both give NULL at
 // the end. The documents are valid until the next call of join_next().
-bool join_next(struct join *j, const bson_t **doc, struct error *err);
-bool join_partner(struct join *j, const bson_t **partner, struct error *err);
+[[nodiscard]] bool join_next(struct join *j, const bson_t **doc, struct error *err);
+[[nodiscard]] bool join_partner(struct join *j, const bson_t **partner, struct error *err);
 
 #endif

@@ -142,8 +142,8 @@ enum read_outcome {
   READ_COMPLETE,
 };
 
-static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bson_t *let, enum read_outcome *outcome,
-                         struct error *err) {
+[[nodiscard]] static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bson_t *let,
+                                       enum read_outcome *outcome, struct error *err) {
   const struct pipeline_host *host = stage_host(c->stage);
   size_t capacity = 0;
   struct foreign_read *read;
@@ -169,7 +169,7 @@ static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bs
 }
 
 // Fills the cache if the pipeline has a suitable prefix. Fails only if the plain evaluation would fail too.
-static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error *err) {
+[[nodiscard]] static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error *err) {
   cache_memory_clear(c->memory);
   struct variables *constants = constant_variables(c, c->arena);
   c->length = constants ? prefix_length(p, constants) : 0;
@@ -203,7 +203,7 @@ static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error
   return false;
 }
 
-static bool next_cached(void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_cached(void *ctx, const bson_t **doc, struct error *err) {
   struct cache_read *r = ctx;
   *doc = NULL;
   if (r->next == r->candidates.n) return true;

@@ -28,7 +28,7 @@ struct lookup_prefix *lookup_prefix_new(struct stage *s, const char *from, const
 
 // Starts `stages` on the cached results, with the values of all variables in `let`. *out lives in `a`, and it can be read
 // until the next call. It is NULL if the caller must run the stages on the collection. May yield.
-bool lookup_prefix_start(struct lookup_prefix *c, struct arena *a, const bson_t *stages, const bson_t *let,
-                         struct pipeline **out, struct error *err);
+[[nodiscard]] bool lookup_prefix_start(struct lookup_prefix *c, struct arena *a, const bson_t *stages,
+                                       const bson_t *let, struct pipeline **out, struct error *err);
 
 #endif

@@ -118,7 +118,7 @@ static bool parse_bucket_auto(struct stage_parser *p, struct stage *s, bool *add
 
 // --- running ---
 
-static bool keep(struct stage *s, struct bucket_auto *b, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool keep(struct stage *s, struct bucket_auto *b, const bson_t *doc, struct error *err) {
   struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
   bson_value_t key;
   if (!expression_eval(b->by, s->scratch, doc, &key, err)) return false;
@@ -142,14 +142,14 @@ static bool keep(struct stage *s, struct bucket_auto *b, const bson_t *doc, stru
   return sorter_add_by(b->sorted, (struct key){bytes.data, bytes.len}, entry, err) && sorter_work(b->sorted, err);
 }
 
-static bool look_ahead(struct stage *s, struct bucket_auto *b, struct error *err) {
+[[nodiscard]] static bool look_ahead(struct stage *s, struct bucket_auto *b, struct error *err) {
   if (!stage_next_sorted(b->sorted, &b->ahead, err)) return false;
   if (b->ahead) doc_value(b->ahead, "k", &b->key);
   b->metadata = *pipeline_metadata(s->pipeline);
   return budget_spend(pipeline_budget(s->pipeline), 4, err);
 }
 
-static bool collect(struct stage *s, struct bucket_auto *b, struct error *err) {
+[[nodiscard]] static bool collect(struct stage *s, struct bucket_auto *b, struct error *err) {
   const bson_t *doc;
   b->sorted = stage_sorter(s, s->pipeline->arena, NULL, 0);
   for (;;) {
@@ -160,7 +160,7 @@ static bool collect(struct stage *s, struct bucket_auto *b, struct error *err) {
   return sorter_finish(b->sorted, pipeline_budget(s->pipeline), err) && look_ahead(s, b, err);
 }
 
-static bool take_one(struct stage *s, struct bucket_auto *b, struct error *err) {
+[[nodiscard]] static bool take_one(struct stage *s, struct bucket_auto *b, struct error *err) {
   uint64_t arrival = BSON_UINT64_TO_BE((uint64_t)doc_i64(b->ahead, "i", 0));
   bson_t doc;
   doc_doc(b->ahead, "d", &doc);
@@ -177,8 +177,8 @@ static bool belongs(const struct stage *s, const struct bucket_auto *b, const bs
 }
 
 // Takes the documents of the next bucket, and sets its boundaries.
-static bool take_bucket(struct stage *s, struct bucket_auto *b, bson_value_t *min, bson_value_t *max,
-                        struct error *err) {
+[[nodiscard]] static bool take_bucket(struct stage *s, struct bucket_auto *b, bson_value_t *min, bson_value_t *max,
+                                      struct error *err) {
   size_t share = b->given + 1 == b->n_buckets ? b->n : (b->n * 2 + (size_t)b->n_buckets) / (2 * (size_t)b->n_buckets);
   b->taken = stage_sorter(s, b->bucket, NULL, 0);
   *max = *min = value_copy(b->bucket, &b->key);
@@ -201,7 +201,7 @@ static bool take_bucket(struct stage *s, struct bucket_auto *b, bson_value_t *mi
   return sorter_finish(b->taken, pipeline_budget(s->pipeline), err);
 }
 
-static bool fill(struct stage *s, struct bucket_auto *b, bson_t *out, struct error *err) {
+[[nodiscard]] static bool fill(struct stage *s, struct bucket_auto *b, bson_t *out, struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct accumulator *accumulators = arena_zalloc(b->bucket, b->n_outputs * sizeof *accumulators);
   bson_value_t none = value_missing();
@@ -227,7 +227,7 @@ static bool fill(struct stage *s, struct bucket_auto *b, bson_t *out, struct err
   return true;
 }
 
-static bool next_bucket_auto(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_bucket_auto(struct stage *s, const bson_t **doc, struct error *err) {
   struct bucket_auto *b = s->state;
   if (!b->sorted && !collect(s, b, err)) return false;
   arena_reset(s->scratch);

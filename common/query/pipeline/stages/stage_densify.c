@@ -234,8 +234,8 @@ static bool parse_filling(struct stage_parser *p, struct stage *s, bool *added) 
 
 // --- running ---
 
-static bool advance(const struct densify *d, struct partition *p, const bson_value_t *from, struct arena *scratch,
-                    struct error *err) {
+[[nodiscard]] static bool advance(const struct densify *d, struct partition *p, const bson_value_t *from,
+                                  struct arena *scratch, struct error *err) {
   bson_t *doc = arena_bson(scratch);
   bson_value_t next;
   doc_append_value(doc, "v", from);
@@ -245,8 +245,8 @@ static bool advance(const struct densify *d, struct partition *p, const bson_val
 }
 
 // Builds the projection that generates this partition's documents: {$project: {by...: their values, field: "$v"}}.
-static bool prepare_documents(struct stage *s, const struct densify *d, struct partition *p, const bson_t *like,
-                              struct error *err) {
+[[nodiscard]] static bool prepare_documents(struct stage *s, const struct densify *d, struct partition *p,
+                                            const bson_t *like, struct error *err) {
   bson_t *project = arena_bson(p->arena), literal;
   bool id = strcmp(d->field, "_id") == 0 || strncmp(d->field, "_id.", 4) == 0;
   for (size_t i = 0; i < d->n_by; i++) {
@@ -272,8 +272,9 @@ static bool prepare_documents(struct stage *s, const struct densify *d, struct p
   return p->make != NULL;
 }
 
-static struct partition *begin_partition(struct stage *s, struct densify *d, struct key key, const bson_t *like,
-                                         const bson_value_t *value, struct error *err) {
+[[nodiscard]] static struct partition *begin_partition(struct stage *s, struct densify *d, struct key key,
+                                                       const bson_t *like, const bson_value_t *value,
+                                                       struct error *err) {
   struct arena *a = arena_new();
   struct partition *p = arena_zalloc(a, sizeof *p);
   p->arena = a;
@@ -293,8 +294,8 @@ static struct partition *begin_partition(struct stage *s, struct densify *d, str
   return prepare_documents(s, d, p, like, err) ? p : NULL;
 }
 
-static struct partition *partition_of(struct stage *s, struct densify *d, const bson_t *doc, const bson_value_t *value,
-                                      struct error *err) {
+[[nodiscard]] static struct partition *partition_of(struct stage *s, struct densify *d, const bson_t *doc,
+                                                    const bson_value_t *value, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   for (size_t i = 0; i < d->n_by; i++) {
     bson_value_t v;
@@ -307,7 +308,7 @@ static struct partition *partition_of(struct stage *s, struct densify *d, const 
   return p ? p : begin_partition(s, d, (struct key){key.data, key.len}, doc, value, err);
 }
 
-static bool check_value(const struct densify *d, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool check_value(const struct densify *d, const bson_value_t *v, struct error *err) {
   if (!value_is_number(v) && !is_date(v)) {
     return error_set(err, 5733201, "Densify field type must be numeric or a date");
   }
@@ -320,7 +321,7 @@ static bool check_value(const struct densify *d, const bson_value_t *v, struct e
 
 // Reads the next input document. If it lacks the field, it is returned at once in *doc. Otherwise it is kept in
 // d->held.
-static bool take_in(struct stage *s, struct densify *d, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool take_in(struct stage *s, struct densify *d, const bson_t **doc, struct error *err) {
   bson_value_t v;
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) {
@@ -344,7 +345,8 @@ static bool take_in(struct stage *s, struct densify *d, const bson_t **doc, stru
 }
 
 // Generates the document for the partition's next value.
-static bool generate(struct stage *s, struct densify *d, struct partition *p, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool generate(struct stage *s, struct densify *d, struct partition *p, const bson_t **doc,
+                                   struct error *err) {
   bson_t *from = arena_bson(s->scratch);
   if (++d->generated > MAX_GENERATED) {
     return error_set(err, 5897900,
@@ -361,7 +363,7 @@ static bool below(const bson_value_t *v, const bson_value_t *bound) {
   return value_is_missing(bound) || value_compare(v, bound) < 0;
 }
 
-static bool next_densify(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_densify(struct stage *s, const bson_t **doc, struct error *err) {
   struct densify *d = s->state;
   static const uint8_t empty[] = {5, 0, 0, 0, 0};
   *doc = NULL;

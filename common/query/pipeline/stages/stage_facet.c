@@ -55,7 +55,7 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
   return true;
 }
 
-static bool keep_all(struct stage *s, struct facet_stage *f, struct error *err) {
+[[nodiscard]] static bool keep_all(struct stage *s, struct facet_stage *f, struct error *err) {
   const bson_t *doc;
   f->kept = columns_new(s->pipeline->arena, stage_spill(s, SPILL_GROUP));
   f->docs = column_new(f->kept);
@@ -70,7 +70,7 @@ static bool keep_all(struct stage *s, struct facet_stage *f, struct error *err) 
   }
 }
 
-static bool next_kept(void *ctx, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_kept(void *ctx, const bson_t **doc, struct error *err) {
   struct facet_stage *f = ctx;
   for (*doc = NULL; !*doc && f->at < column_length(f->docs); f->at++) {
     bson_t tagged, metadata;
@@ -89,7 +89,7 @@ static void begin_facet(struct facet_stage *f, const struct facet *one) {
   if (one) pipeline_start(one->pipeline, (struct doc_source){next_kept, f});
 }
 
-static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *out, struct error *err) {
+[[nodiscard]] static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *out, struct error *err) {
   const bson_t *doc;
   bool ok = true;
   size_t earlier = out->len;
@@ -107,7 +107,7 @@ static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *ou
   return ok;
 }
 
-static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   struct facet_stage *f = s->state;
   *doc = NULL;
   if (f->docs) return true;
@@ -122,7 +122,7 @@ static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   return true;
 }
 
-static bool next_part(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_part(struct stage *s, const bson_t **doc, struct error *err) {
   struct facet_stage *f = s->state;
   if (!f->docs) {
     if (!keep_all(s, f, err)) return false;

@@ -131,7 +131,7 @@ static bool parse_geo_near(struct stage_parser *p, struct stage *s, bool *added)
   return g->sort != NULL;
 }
 
-static bool next_geo_near(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_geo_near(struct stage *s, const bson_t **doc, struct error *err) {
   const struct geo_near *g = s->state;
   bson_value_t place;
   double distance;

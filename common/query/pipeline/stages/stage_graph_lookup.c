@@ -137,7 +137,7 @@ static void to_frontier(struct search *x, const bson_value_t *v) {
 }
 
 // May yield.
-static bool all_to_frontier(struct search *x, const bson_t *values, struct error *err) {
+[[nodiscard]] static bool all_to_frontier(struct search *x, const bson_t *values, struct error *err) {
   for (bson_iter_t it = doc_iter(values); bson_iter_next(&it);) {
     if (!budget_check(pipeline_budget(x->stage->pipeline), err)) return false;
     to_frontier(x, bson_iter_value(&it));
@@ -153,7 +153,7 @@ static struct key id_of(struct search *x, const bson_t *doc) {
 }
 
 // Adds a document to the results unless they have its _id. May yield.
-static bool visit(struct search *x, struct key id, struct key bytes, int64_t depth, struct error *err) {
+[[nodiscard]] static bool visit(struct search *x, struct key id, struct key bytes, int64_t depth, struct error *err) {
   struct budget *budget = pipeline_budget(x->stage->pipeline);
   if (key_table_get(&x->found, id)) return budget_spend(budget, 1, err);
   struct key copy = {arena_memdup(x->arena, id.data, id.len), id.len};
@@ -183,8 +183,8 @@ static const bson_t *join_two(struct arena *a, const char *operator, const bson_
 }
 
 // Returns the filter for the values. Here null matches only an explicit null, and not a missing field.
-static const bson_t *filter_for(const struct search *x, const struct bson_array *values, bool with_null,
-                                struct error *err) {
+[[nodiscard]] static const bson_t *filter_for(const struct search *x, const struct bson_array *values, bool with_null,
+                                              struct error *err) {
   const bson_t *filter = join_filter(x->arena, x->g->connect_to, values->bson, err);
   if (!filter || !with_null) return filter;
   bson_t *null = ARENA_BCON(x->arena, BCON_UTF8(x->g->connect_to), "{", "$type", BCON_INT32(BSON_TYPE_NULL), "}");
@@ -236,7 +236,7 @@ static void collect_result(struct search *x, const bson_t *doc) {
 
 // --- one depth ---
 
-static bool run_query(struct search *x, const bson_t *filter, int64_t depth, struct error *err) {
+[[nodiscard]] static bool run_query(struct search *x, const bson_t *filter, int64_t depth, struct error *err) {
   const struct pipeline_host *host = stage_host(x->stage);
   struct graph_lookup *g = x->g;
   struct foreign_read *read;
@@ -254,7 +254,7 @@ static bool run_query(struct search *x, const bson_t *filter, int64_t depth, str
 }
 
 // Visits the documents of the frontier's values. A single query serves all values that are not cached.
-static bool search_at(struct search *x, int64_t depth, struct error *err) {
+[[nodiscard]] static bool search_at(struct search *x, int64_t depth, struct error *err) {
   struct graph_lookup *g = x->g;
   struct budget *budget = pipeline_budget(x->stage->pipeline);
   struct wanted *frontier = x->frontier;
@@ -285,7 +285,7 @@ static bool search_at(struct search *x, int64_t depth, struct error *err) {
   return true;
 }
 
-static bool search(struct search *x, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool search(struct search *x, const bson_t *doc, struct error *err) {
   bson_value_t start;
   if (!expression_eval(x->g->start, x->arena, doc, &start, err)) return false;
   x->frontier_end = &x->frontier;
@@ -301,7 +301,7 @@ static bool search(struct search *x, const bson_t *doc, struct error *err) {
   return true;
 }
 
-static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error *err) {
   struct graph_lookup *g = s->state;
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;

@@ -189,8 +189,8 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
 
 // --- running ---
 
-static struct group *group_new(struct stage *s, struct group_stage *g, const bson_value_t *id, struct key key,
-                               struct error *err) {
+[[nodiscard]] static struct group *group_new(struct stage *s, struct group_stage *g, const bson_value_t *id,
+                                             struct key key, struct error *err) {
   struct group *group = arena_alloc(g->held, sizeof *group);
   group->id = value_copy(g->held, id);
   group->key = (struct key){arena_memdup(g->held, key.data, key.len), key.len};
@@ -201,7 +201,8 @@ static struct group *group_new(struct stage *s, struct group_stage *g, const bso
   return group;
 }
 
-static struct group *group_of(struct stage *s, struct group_stage *g, const bson_value_t *id, struct error *err) {
+[[nodiscard]] static struct group *group_of(struct stage *s, struct group_stage *g, const bson_value_t *id,
+                                            struct error *err) {
   struct group *group = key_table_get(&g->by_key, (struct key){g->key.data, g->key.len});
   if (group) return group;
   group = group_new(s, g, id, (struct key){g->key.data, g->key.len}, err);
@@ -239,8 +240,8 @@ static bson_value_t displaced_set(struct arena *a, const bson_value_t *set, uint
 }
 
 // Returns the group's document, allocated from the stage's scratch arena. Returns NULL after setting err.
-static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct group *group, bool partial,
-                                  struct error *err) {
+[[nodiscard]] static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct group *group,
+                                                bool partial, struct error *err) {
   arena_reset(s->scratch);
   struct buf *out = arena_buf(s->scratch, 0);
   size_t start = writer_begin(out);
@@ -258,8 +259,8 @@ static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct
   return arena_bson_view(s->scratch, out->data, out->len);
 }
 
-static bool evaluate_id(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id,
-                        struct error *err) {
+[[nodiscard]] static bool evaluate_id(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id,
+                                      struct error *err) {
   if (!expression_eval(by, s->scratch, doc, id, err)) {
     // $bucket expands to a $switch, which has this code in a $group if no branch matches.
     if (err && err->code == 40066) err->code = 7158303;
@@ -296,7 +297,8 @@ static inline struct key bytes_of(const bson_value_t *v) {
   }
 }
 
-static struct group *group_for(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
+[[nodiscard]] static struct group *group_for(struct stage *s, struct group_stage *g, const bson_t *doc,
+                                             struct error *err) {
   bson_value_t id;
   if (g->n && g->has_one_group) return g->groups[0]; // counts and totals need no key
   if (!evaluate_id(s, g->id, doc, &id, err)) return NULL;
@@ -322,8 +324,8 @@ static void begin_shortcuts(struct stage *s, struct group_stage *g) {
   if (!g->has_one_group) g->recent = arena_zalloc(a, sizeof(struct group *) << RECENT_BITS);
 }
 
-static bool add_to_batch(struct script_batch *b, struct accumulator *a, const bson_t *doc, struct arena *scratch,
-                         struct error *err) {
+[[nodiscard]] static bool add_to_batch(struct script_batch *b, struct accumulator *a, const bson_t *doc,
+                                       struct arena *scratch, struct error *err) {
   bson_value_t arguments;
   if (!expression_eval(a->call->input, scratch, doc, &arguments, err)) return false;
   b->arguments[b->n] = value_copy(b->held, &arguments);
@@ -336,7 +338,8 @@ static bool batch_is_full(const struct script_batch *b) {
   return b && (b->n == BATCH_CALLS || b->n >= 2 * b->answered || b->bytes > BATCH_BYTES);
 }
 
-static bool take_input(struct stage *s, struct accumulator *a, const bson_t *doc, bool merging, struct error *err) {
+[[nodiscard]] static bool take_input(struct stage *s, struct accumulator *a, const bson_t *doc, bool merging,
+                                     struct error *err) {
   struct script_batch *batch = ((struct group_stage *)s->state)->batch;
   if (batch && a->call == batch->of) return add_to_batch(batch, a, doc, s->scratch, err);
   const bson_value_t *known = merging ? NULL : field_slots_value(a->call->input, doc);
@@ -346,7 +349,7 @@ static bool take_input(struct stage *s, struct accumulator *a, const bson_t *doc
 }
 
 // Makes the waiting calls, and gives each result to its accumulator.
-static bool run_batch(struct group_stage *g, struct error *err) {
+[[nodiscard]] static bool run_batch(struct group_stage *g, struct error *err) {
   struct script_batch *b = g->batch;
   if (!b) return true;
   for (size_t done = 0; done < b->n; done += b->answered) {
@@ -370,7 +373,7 @@ static bool run_batch(struct group_stage *g, struct error *err) {
   return true;
 }
 
-static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
   enum { MAX_BYTES = 16 << 10 }; // a larger document mostly has large values, which are slow to copy
   bool extracts = g->subset && doc->len >= tunables.subset_from_bytes && doc->len <= MAX_BYTES;
   const bson_t *subset = extracts ? field_subset_copy(g->subset, s->scratch, doc) : doc;
@@ -391,7 +394,7 @@ static int by_key(const void *a, const void *b) {
   return key_compare((*(struct group *const *)a)->key, (*(struct group *const *)b)->key);
 }
 
-static bool write_run(struct stage *s, struct group_stage *g, struct error *err) {
+[[nodiscard]] static bool write_run(struct stage *s, struct group_stage *g, struct error *err) {
   if (!spill_begin(&s->spill, err) || !budget_sort(s->spill.budget, g->groups, g->n, sizeof *g->groups, by_key, err))
     return false;
   if (!g->runs) g->runs = runs_new(s->pipeline->arena, &s->spill);
@@ -409,7 +412,7 @@ static bool write_run(struct stage *s, struct group_stage *g, struct error *err)
 }
 
 // Reads the next group from the runs, and merges its partial values. Returns NULL after setting err.
-static struct group *read_group(struct stage *s, struct group_stage *g, struct error *err) {
+[[nodiscard]] static struct group *read_group(struct stage *s, struct group_stage *g, struct error *err) {
   struct group *group = NULL;
   arena_reset(g->held);
   do {
@@ -429,7 +432,7 @@ static struct group *read_group(struct stage *s, struct group_stage *g, struct e
   return group;
 }
 
-static bool collect(struct stage *s, struct group_stage *g, struct error *err) {
+[[nodiscard]] static bool collect(struct stage *s, struct group_stage *g, struct error *err) {
   size_t memory = stage_spill(s, SPILL_GROUP)->memory;
   memory_accumulates();
   for (const bson_t *doc;;) {
@@ -444,7 +447,7 @@ static bool collect(struct stage *s, struct group_stage *g, struct error *err) {
   return !g->runs || (write_run(s, g, err) && runs_next(g->runs, &g->ahead, err));
 }
 
-static bool next_group(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_group(struct stage *s, const bson_t **doc, struct error *err) {
   struct group_stage *g = s->state;
   if (!g->collected && !collect(s, g, err)) return false;
   *doc = NULL;

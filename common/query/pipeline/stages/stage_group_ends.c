@@ -33,7 +33,7 @@ static bool parse_ends(struct stage_parser *p, struct stage *s, bool *added) {
 }
 
 // `latest` maps each group to the document that was last kept for it.
-static bool read_round(struct stage *s, struct group_ends *g, struct map *latest, struct error *err) {
+[[nodiscard]] static bool read_round(struct stage *s, struct group_ends *g, struct map *latest, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   struct group_end **tail = &g->to_give;
   for (size_t bytes = 0; bytes < (size_t)tunables.group_round_bytes;) {
@@ -56,7 +56,7 @@ static bool read_round(struct stage *s, struct group_ends *g, struct map *latest
   return true;
 }
 
-static bool next_ends(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_ends(struct stage *s, const bson_t **doc, struct error *err) {
   struct group_ends *g = s->state;
   while (g->to_give && g->to_give->overtaken) g->to_give = g->to_give->next;
   if (!g->to_give && !g->ended) {

@@ -177,7 +177,8 @@ void stage_lookup_restrict(struct stage *s, const bson_t *filter) {
 // --- running a pipeline for a document ---
 
 // Evaluates the variables that the sub-pipeline sees. They are its own and those of the enclosing pipeline.
-static bool evaluate_let(const struct stage *s, const struct lookup *l, const bson_t **values, struct error *err) {
+[[nodiscard]] static bool evaluate_let(const struct stage *s, const struct lookup *l, const bson_t **values,
+                                       struct error *err) {
   const bson_t *outer = stage_let(s);
   bson_t *let = arena_bson(l->held);
   for (size_t i = 0; i < l->n_let; i++) {
@@ -195,7 +196,7 @@ static bool evaluate_let(const struct stage *s, const struct lookup *l, const bs
 }
 
 // Returns the pipeline for the current document, with a $match on the join fields if there are any.
-static const bson_t *stages_for(const struct lookup *l, struct error *err) {
+[[nodiscard]] static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   if (!l->local) return l->stages;
   const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local), err);
   if (!filter) return NULL;
@@ -217,7 +218,7 @@ static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   return stages.bson;
 }
 
-static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *err) {
+[[nodiscard]] static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *err) {
   const struct pipeline_host *host = stage_host(s);
   const bson_t *let;
   end_read(s, l);
@@ -245,7 +246,8 @@ static void keep(struct kept *k, const bson_t *doc) {
   ARENA_PUSH(k->memory->arena, k->docs, k->n, k->cap, arena_bson_copy(k->memory->arena, bson_get_data(doc), doc->len));
 }
 
-static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
+[[nodiscard]] static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t **result,
+                                             struct error *err) {
   if (l->rest) return pipeline_next(l->rest, result, err);
   if (l->kept.whole) {
     *result = l->next_kept < l->kept.n ? l->kept.docs[l->next_kept++] : NULL;
@@ -277,17 +279,17 @@ static void join_if_simple(struct stage *s, struct lookup *l) {
   join_restrict(l->join, filters ? doc_copy(r.arena, VALUE_DOC(&filter)) : NULL, limit);
 }
 
-static bool next_doc(struct stage *s, struct lookup *l, struct error *err) {
+[[nodiscard]] static bool next_doc(struct stage *s, struct lookup *l, struct error *err) {
   if (!l->join && !l->read && l->from && l->local && !l->n_let) join_if_simple(s, l);
   l->given = 0;
   return l->join ? join_next(l->join, &l->doc, err) : next_by_pipeline(s, l, err);
 }
 
-static bool next_result(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
+[[nodiscard]] static bool next_result(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
   return l->join ? join_partner(l->join, result, err) : result_of_pipeline(s, l, result, err);
 }
 
-static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, struct error *err) {
   bson_value_t missing = value_missing(), null = value_null();
   if (!l->splice) l->splice = splice_new(s->pipeline->arena, l->as, l->index_path);
   for (*doc = NULL; !*doc; l->doc = NULL) {
@@ -310,7 +312,7 @@ static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, 
   return true;
 }
 
-static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) {
   struct lookup *l = s->state;
   if (l->unwinds) return next_unwound(s, l, doc, err);
   if (!next_doc(s, l, err)) return false;

@@ -13,7 +13,7 @@ static bool parse_carry(struct stage_parser *p, struct stage *s, bool *added) {
   return true;
 }
 
-static bool next_carry(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_carry(struct stage *s, const bson_t **doc, struct error *err) {
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;
   bson_t *out = doc_clone(s->scratch, *doc);
@@ -27,7 +27,7 @@ static bool parse_take(struct stage_parser *p, struct stage *s, bool *added) {
   return true;
 }
 
-static bool next_take(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_take(struct stage *s, const bson_t **doc, struct error *err) {
   if (!stage_pull(s, doc, err)) return false;
   if (*doc) *doc = metadata_take(pipeline_metadata(s->pipeline), s->scratch, *doc);
   return true;

@@ -99,7 +99,7 @@ static bool redact(const struct redaction *r, const bson_value_t *v, bson_value_
                    value_text(r->scratch, &answer));
 }
 
-static bool next_redact(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_redact(struct stage *s, const bson_t **doc, struct error *err) {
   for (;;) {
     if (!stage_pull(s, doc, err)) return false;
     if (!*doc) return true;

@@ -27,7 +27,7 @@ static bool parse_sample(struct stage_parser *p, struct stage *s, bool *added) {
   return given || error_set(p->err, 28749, "$sample stage must specify a size");
 }
 
-static bool collect(struct stage *s, struct sample *x, struct error *err) {
+[[nodiscard]] static bool collect(struct stage *s, struct sample *x, struct error *err) {
   x->by_lot = stage_sorter(s, s->pipeline->arena, NULL, x->lots.size);
   for (const bson_t *doc; x->lots.size;) {
     if (!stage_pull(s, &doc, err)) return false;
@@ -40,13 +40,13 @@ static bool collect(struct stage *s, struct sample *x, struct error *err) {
   return sorter_finish(x->by_lot, pipeline_budget(s->pipeline), err);
 }
 
-static bool next_sample(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_sample(struct stage *s, const bson_t **doc, struct error *err) {
   struct sample *x = s->state;
   if (!x->by_lot && !collect(s, x, err)) return false;
   return stage_next_sorted(x->by_lot, doc, err);
 }
 
-static bool next_with_lot(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_with_lot(struct stage *s, const bson_t **doc, struct error *err) {
   const struct sample *x = s->state;
   if (!next_sample(s, doc, err)) return false;
   if (!*doc) return true;

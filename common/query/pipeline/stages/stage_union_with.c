@@ -90,7 +90,7 @@ static const bson_t *stages_to_run(const struct stage *s, const struct union_wit
   return stages;
 }
 
-static bool next_union_with(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_union_with(struct stage *s, const bson_t **doc, struct error *err) {
   struct union_with *u = s->state;
   *doc = NULL;
   if (u->ended) return true;

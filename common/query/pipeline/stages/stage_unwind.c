@@ -71,7 +71,7 @@ static bool parse_unwind(struct stage_parser *p, struct stage *s, bool *added) {
   return u->path || error_set(p->err, 28812, "no path specified to $unwind stage");
 }
 
-static bool next_unwind(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_unwind(struct stage *s, const bson_t **doc, struct error *err) {
   struct unwind *u = s->state;
   struct elements *e = &u->at;
   if (!u->splice) u->splice = splice_new(s->pipeline->arena, u->path, u->index_path);

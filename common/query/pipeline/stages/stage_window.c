@@ -209,7 +209,7 @@ static bool parse_window(struct stage_parser *p, struct stage *s, bool *added) {
 // --- running ---
 
 // Reads the next document into next_arena, and sets *key to its partition key.
-static bool look_ahead(struct stage *s, struct window_stage *w, bson_value_t *key, struct error *err) {
+[[nodiscard]] static bool look_ahead(struct stage *s, struct window_stage *w, bson_value_t *key, struct error *err) {
   const bson_t *doc;
   if (!stage_pull(s, &doc, err)) return false;
   arena_reset(w->next_arena);
@@ -224,7 +224,7 @@ static bool look_ahead(struct stage *s, struct window_stage *w, bson_value_t *ke
          error_set(err, ERR_TypeMismatch, "An expression used to partition cannot evaluate to value of type array");
 }
 
-static bool read_partition(struct stage *s, struct window_stage *w, struct error *err) {
+[[nodiscard]] static bool read_partition(struct stage *s, struct window_stage *w, struct error *err) {
   struct window_rows *rows = &w->rows;
   bson_value_t key = value_null(), next;
   if (!w->next && !look_ahead(s, w, &w->key, err)) return false;
@@ -269,7 +269,7 @@ static const bson_t *with_results(const struct stage *s, const bson_t *doc, size
   return fits ? field_subset_restore(s->scratch, with, doc) : NULL;
 }
 
-static bool next_window(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_window(struct stage *s, const bson_t **doc, struct error *err) {
   struct window_stage *w = s->state;
   *doc = NULL;
   if (w->at == w->rows.n) {

@@ -33,7 +33,7 @@ static bool parse_match(struct stage_parser *p, struct stage *s, bool *added) {
                          "$geoWithin does not"));
 }
 
-static bool next_match(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_match(struct stage *s, const bson_t **doc, struct error *err) {
   const struct match *m = s->state;
   for (;;) {
     if (!stage_pull(s, doc, err)) return false;
@@ -81,7 +81,8 @@ static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
   return sort_describe_by(state->sort, p->vars->metadata, p->err);
 }
 
-static bool add_to_sort(struct stage *s, struct sorter *sorter, struct buf *key, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool add_to_sort(struct stage *s, struct sorter *sorter, struct buf *key, const bson_t *doc,
+                                      struct error *err) {
   const struct sort_stage *state = s->state;
   buf_clear(key);
   if (!sort_key_append_checked(state->sort, doc, key, err)) return false;
@@ -90,7 +91,7 @@ static bool add_to_sort(struct stage *s, struct sorter *sorter, struct buf *key,
   return sorter_add_by(sorter, bytes, narrowing_restore(s, doc), err) && sorter_work(sorter, err);
 }
 
-static bool next_sort(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_sort(struct stage *s, const bson_t **doc, struct error *err) {
   struct sort_stage *state = s->state;
   if (!state->sorter) {
     struct sorter *sorter = stage_sorter(s, s->pipeline->arena, state->sort, state->limit);
@@ -164,7 +165,7 @@ static bool parse_limit(struct stage_parser *p, struct stage *s, bool *added) {
   return c->n > 0 || error_set(p->err, 15958, "the limit must be positive");
 }
 
-static bool next_limit(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_limit(struct stage *s, const bson_t **doc, struct error *err) {
   struct counter *c = s->state;
   *doc = NULL;
   if (c->seen == c->n) return true; // the source is not asked again
@@ -178,7 +179,7 @@ static bool parse_skip(struct stage_parser *p, struct stage *s, bool *added) {
   return count_of(p, s, 5107200, &c->n);
 }
 
-static bool next_skip(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_skip(struct stage *s, const bson_t **doc, struct error *err) {
   struct counter *c = s->state;
   for (; c->seen < c->n; c->seen++) {
     if (!stage_pull(s, doc, err)) return false;
@@ -207,7 +208,7 @@ static bool parse_transform(struct stage_parser *p, struct stage *s, bool *added
   return s->state != NULL;
 }
 
-static bool next_transform(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_transform(struct stage *s, const bson_t **doc, struct error *err) {
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;
   const bson_t *passed_on = narrowing_passed_on(s, *doc);

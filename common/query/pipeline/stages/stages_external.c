@@ -22,7 +22,7 @@ static bool parse_documents(struct stage_parser *p, struct stage *s, bool *added
   return d->expr != NULL;
 }
 
-static bool evaluate_documents(struct stage *s, struct documents *d, struct error *err) {
+[[nodiscard]] static bool evaluate_documents(struct stage *s, struct documents *d, struct error *err) {
   bson_value_t v;
   struct arena *a = s->pipeline->arena;
   if (!expression_eval(d->expr, a, arena_bson(a), &v, err)) return false;
@@ -42,7 +42,7 @@ static bool evaluate_documents(struct stage *s, struct documents *d, struct erro
   return true;
 }
 
-static bool next_documents(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_documents(struct stage *s, const bson_t **doc, struct error *err) {
   struct documents *d = s->state;
   if (!d->evaluated && !evaluate_documents(s, d, err)) return false;
   arena_reset(s->scratch);
@@ -108,7 +108,7 @@ static bool parse_sessions(struct stage_parser *p, struct stage *s, bool *added)
   return s->state != NULL;
 }
 
-static bool next_session(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] static bool next_session(struct stage *s, const bson_t **doc, struct error *err) {
   while (stage_pull(s, doc, err)) {
     if (!*doc || !s->state || match_doc(s->state, *doc)) return true;
     if (!match_ok(s->state, err)) return false;

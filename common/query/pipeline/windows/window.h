@@ -60,8 +60,8 @@ struct window_function {
 
 const struct window_function *window_function_find(const char *name); // Also finds accumulators.
 bool window_parse_accumulator(struct window_parser *p, const bson_value_t *arg, struct window_field *f);
-bool window_run_accumulator(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                            struct error *err);
+[[nodiscard]] bool window_run_accumulator(const struct window_rows *rows, const struct window_field *f,
+                                          struct column *out, struct error *err);
 
 // Parses {documents: [-1, 0]} or {range: [-1, 0], unit: "day"}. A missing value selects the whole partition.
 bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, struct window_bounds *out);
@@ -71,8 +71,8 @@ struct expression *window_parse_offset(struct stage_parser *s, const bson_value_
 // Returns a row's document as column_doc() does, and makes $meta refer to this row.
 const bson_t *window_row(const struct window_rows *rows, size_t i, bson_t *view);
 // Evaluates an expression for each row, and substitutes `otherwise` for a missing result. Returns NULL if it fails.
-struct column *window_evaluate(const struct window_rows *rows, const struct expression *e, bson_value_t otherwise,
-                               struct error *err);
+[[nodiscard]] struct column *window_evaluate(const struct window_rows *rows, const struct expression *e,
+                                             bson_value_t otherwise, struct error *err);
 // Works like window_evaluate() for the value at rows->sort_path.
 struct column *window_sorted_by(const struct window_rows *rows, bson_value_t otherwise);
 
@@ -81,8 +81,8 @@ struct window_ranges {
   size_t n;
   struct column *ends; // for windows by range, the two ends of each row's window
 };
-bool window_ranges(const struct window_rows *rows, const struct window_bounds *b, struct window_ranges *out,
-                   struct error *err);
+[[nodiscard]] bool window_ranges(const struct window_rows *rows, const struct window_bounds *b,
+                                 struct window_ranges *out, struct error *err);
 
 // The window of a row is [from, to). Neither end moves backwards from one row to the next.
 struct window_range {

@@ -50,7 +50,8 @@ bool window_parse_accumulator(struct window_parser *p, const bson_value_t *arg, 
   return accumulator_parse(s->arena, p->name, arg, false, s->vars, &f->call, s->err);
 }
 
-static bool begin(struct accumulator *a, const struct accumulator_call *call, struct arena *arena, struct error *err) {
+[[nodiscard]] static bool begin(struct accumulator *a, const struct accumulator_call *call, struct arena *arena,
+                                struct error *err) {
   bson_value_t none = value_missing();
   return accumulator_begin(a, call, &none, arena, arena, err);
 }

@@ -162,7 +162,7 @@ static void document_range(const struct window_bounds *b, size_t i, size_t n, si
   if (b->upper.kind != BOUND_UNBOUNDED && *to < n && !before_all) ++*to;
 }
 
-static bool check_key(const struct window_bounds *b, const bson_value_t *v, struct error *err) {
+[[nodiscard]] static bool check_key(const struct window_bounds *b, const bson_value_t *v, struct error *err) {
   const char *type = value_is_missing(v) ? "missing" : type_name(v->value_type);
   if (b->dates) {
     return v->value_type == BSON_TYPE_DATE_TIME ||
@@ -176,8 +176,8 @@ static bool check_key(const struct window_bounds *b, const bson_value_t *v, stru
          error_set(err, 5429414, "Invalid range: Expected the sortBy field to be a number, but it was %s", type);
 }
 
-static bool edge_at(const struct window_bound *b, const bson_value_t *key, struct arena *scratch, bson_value_t *out,
-                    struct error *err) {
+[[nodiscard]] static bool edge_at(const struct window_bound *b, const bson_value_t *key, struct arena *scratch,
+                                  bson_value_t *out, struct error *err) {
   arena_reset(scratch);
   bson_t *doc = doc_of_value(scratch, "v", key);
   return expression_eval(b->edge, scratch, doc, out, err); // a number or a date does not point into `scratch`
@@ -192,8 +192,8 @@ static size_t pass_edge(struct column *keys, size_t at, const bson_value_t *edge
   return at;
 }
 
-static bool value_ranges(const struct window_rows *r, const struct window_bounds *b, struct column *ends,
-                         struct error *err) {
+[[nodiscard]] static bool value_ranges(const struct window_rows *r, const struct window_bounds *b, struct column *ends,
+                                       struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct column *keys = window_sorted_by(r, value_missing());
   if (!keys) return false;

@@ -38,15 +38,15 @@ static bool parse_rank(struct window_parser *p, const bson_value_t *arg, struct 
                    p->name);
 }
 
-static bool run_document_number(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                                struct error *err) {
+[[nodiscard]] static bool run_document_number(const struct window_rows *rows, const struct window_field *f,
+                                              struct column *out, struct error *err) {
   for (size_t i = 0; i < rows->n; i++) {
     if (!column_add(out, value_number((int64_t)i + 1))) return false;
   }
   return true;
 }
 
-static bool run_ranks(const struct window_rows *rows, bool dense, struct column *out, struct error *err) {
+[[nodiscard]] static bool run_ranks(const struct window_rows *rows, bool dense, struct column *out, struct error *err) {
   struct buf keys[2] = {{0}, {0}}; // the sort keys of this row and of the previous one
   int64_t rank = 0;
   bool ok = true;
@@ -64,13 +64,13 @@ static bool run_ranks(const struct window_rows *rows, bool dense, struct column 
   return ok;
 }
 
-static bool run_rank(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                     struct error *err) {
+[[nodiscard]] static bool run_rank(const struct window_rows *rows, const struct window_field *f, struct column *out,
+                                   struct error *err) {
   return run_ranks(rows, false, out, err);
 }
 
-static bool run_dense_rank(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                           struct error *err) {
+[[nodiscard]] static bool run_dense_rank(const struct window_rows *rows, const struct window_field *f,
+                                         struct column *out, struct error *err) {
   return run_ranks(rows, true, out, err);
 }
 
@@ -108,8 +108,8 @@ static bool parse_shift(struct window_parser *p, const bson_value_t *arg, struct
   return f->input || refuse(p, "%s requires an 'output' expression.");
 }
 
-static bool run_shift(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                      struct error *err) {
+[[nodiscard]] static bool run_shift(const struct window_rows *rows, const struct window_field *f, struct column *out,
+                                    struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   for (size_t i = 0; i < rows->n; i++) {
     int64_t from = (int64_t)i + f->by;
@@ -131,8 +131,8 @@ static bool parse_locf(struct window_parser *p, const bson_value_t *arg, struct 
   return no_window(p) && parse_input(p, arg, f);
 }
 
-static bool run_locf(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                     struct error *err) {
+[[nodiscard]] static bool run_locf(const struct window_rows *rows, const struct window_field *f, struct column *out,
+                                   struct error *err) {
   struct column *in = window_evaluate(rows, f->input, value_null(), err);
   if (!in) return false;
   for (size_t i = 0; i < rows->n; i++) {
@@ -171,7 +171,7 @@ static bson_value_t between(const bson_value_t *x, const bson_value_t *x0, const
   return value_real(value_double(y0) + (value_double(&at) - value_double(&from)) * slope);
 }
 
-static bool check_point(struct column *places, size_t i, const bson_value_t *y, struct error *err) {
+[[nodiscard]] static bool check_point(struct column *places, size_t i, const bson_value_t *y, struct error *err) {
   bson_value_t x = column_at(places, i), before = i ? column_at(places, i - 1) : value_null();
   if (!value_is_number(&x) && x.value_type != BSON_TYPE_DATE_TIME) {
     return error_set(err, ERR_TypeMismatch, "Value of the sortBy field must be numeric or a date, but found %s",
@@ -184,8 +184,8 @@ static bool check_point(struct column *places, size_t i, const bson_value_t *y, 
                    type_name(y->value_type));
 }
 
-static bool run_linear_fill(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                            struct error *err) {
+[[nodiscard]] static bool run_linear_fill(const struct window_rows *rows, const struct window_field *f,
+                                          struct column *out, struct error *err) {
   struct column *in = window_evaluate(rows, f->input, value_null(), err);
   struct column *places = window_sorted_by(rows, value_null());
   if (!in || !places) return false;
@@ -245,8 +245,8 @@ static bool parse_moving_average(struct window_parser *p, const bson_value_t *ar
 }
 
 // Computes in decimals, as MongoDB does. The results are doubles until an input is a decimal.
-static bool run_moving_average(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                               struct error *err) {
+[[nodiscard]] static bool run_moving_average(const struct window_rows *rows, const struct window_field *f,
+                                             struct column *out, struct error *err) {
   struct column *in = window_evaluate(rows, f->input, value_null(), err);
   if (!in) return false;
   bson_decimal128_t alpha = decimal_of(&f->alpha), rest = decimal_subtract(decimal_from_i64(1), alpha), last;
@@ -331,8 +331,8 @@ static bson_value_t covariance(const struct pairs *p, bool sample) {
   return p->decimals ? value_decimal(decimal_from_double_exact(c)) : value_real(c);
 }
 
-static bool run_covariance(const struct window_rows *rows, const struct window_field *f, bool sample,
-                           struct column *out, struct error *err) {
+[[nodiscard]] static bool run_covariance(const struct window_rows *rows, const struct window_field *f, bool sample,
+                                         struct column *out, struct error *err) {
   struct window_ranges ranges;
   struct column *in = window_evaluate(rows, f->input, value_null(), err);
   if (!in || !window_ranges(rows, &f->bounds, &ranges, err)) return false;
@@ -347,13 +347,13 @@ static bool run_covariance(const struct window_rows *rows, const struct window_f
   return true;
 }
 
-static bool run_covariance_pop(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                               struct error *err) {
+[[nodiscard]] static bool run_covariance_pop(const struct window_rows *rows, const struct window_field *f,
+                                             struct column *out, struct error *err) {
   return run_covariance(rows, f, false, out, err);
 }
 
-static bool run_covariance_samp(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                                struct error *err) {
+[[nodiscard]] static bool run_covariance_samp(const struct window_rows *rows, const struct window_field *f,
+                                              struct column *out, struct error *err) {
   return run_covariance(rows, f, true, out, err);
 }
 
@@ -390,8 +390,8 @@ static bool parse_calculus(struct window_parser *p, const bson_value_t *arg, str
 }
 
 // Checks that each row's sort value is a date if there is a unit, and a number otherwise.
-static bool check_places(const struct window_rows *rows, const struct window_field *f, const char *name,
-                         struct column *places, struct error *err) {
+[[nodiscard]] static bool check_places(const struct window_rows *rows, const struct window_field *f, const char *name,
+                                       struct column *places, struct error *err) {
   for (size_t i = 0; i < rows->n; i++) {
     bson_value_t x = column_at(places, i);
     bool date = x.value_type == BSON_TYPE_DATE_TIME;
@@ -426,8 +426,8 @@ static bson_value_t distance(const struct window_field *f, bson_value_t from, bs
   return f->unit_ms ? quotient(&run, &unit) : run;
 }
 
-static bool slope(const struct window_field *f, struct column *x, struct column *y, struct window_range w,
-                  bson_value_t *out, struct error *err) {
+[[nodiscard]] static bool slope(const struct window_field *f, struct column *x, struct column *y, struct window_range w,
+                                bson_value_t *out, struct error *err) {
   *out = value_null();
   if (w.to - w.from < 2) return true;
   bson_value_t first = column_at(y, w.from), last = column_at(y, w.to - 1);
@@ -443,8 +443,8 @@ static bool slope(const struct window_field *f, struct column *x, struct column 
   return true;
 }
 
-static bool run_derivative(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                           struct error *err) {
+[[nodiscard]] static bool run_derivative(const struct window_rows *rows, const struct window_field *f,
+                                         struct column *out, struct error *err) {
   struct window_ranges ranges;
   struct column *y = window_evaluate(rows, f->input, value_null(), err), *x = window_sorted_by(rows, value_null());
   if (!y || !x || !check_places(rows, f, "$derivative", x, err) || !window_ranges(rows, &f->bounds, &ranges, err))
@@ -498,8 +498,8 @@ static bson_value_t area_of(const struct curve *c, struct area *first, struct ar
 }
 
 // Uses prefix sums, so the integral over a window is the difference of two areas.
-static bool run_integral(const struct window_rows *rows, const struct window_field *f, struct column *out,
-                         struct error *err) {
+[[nodiscard]] static bool run_integral(const struct window_rows *rows, const struct window_field *f, struct column *out,
+                                       struct error *err) {
   struct window_ranges ranges;
   struct column *y = window_evaluate(rows, f->input, value_null(), err), *x = window_sorted_by(rows, value_null());
   if (!y || !x || !check_places(rows, f, "$integral", x, err) || !window_ranges(rows, &f->bounds, &ranges, err))

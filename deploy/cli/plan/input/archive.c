@@ -23,7 +23,7 @@ static bool skip_marker(struct input *s, const char *marker) {
   return true;
 }
 
-static bool read_header(struct input *s, bson_t *view, struct error *err) {
+[[nodiscard]] static bool read_header(struct input *s, bson_t *view, struct error *err) {
   const uint8_t *data;
   size_t len;
   if (!input_read_document(s, &data, &len, err)) return false;
@@ -84,7 +84,7 @@ static struct part *find_part(struct reading *r, const bson_t *header) {
   return p || !time_series ? p : map_gets(r->parts, namespace_of(r, db, time_series));
 }
 
-static bool read_block(struct reading *r, struct error *err) {
+[[nodiscard]] static bool read_block(struct reading *r, struct error *err) {
   struct input *s = r->stream;
   int64_t offset = input_offset(s);
   bson_t header;

@@ -10,9 +10,9 @@
 
 bool archive_has_signature(struct input *s);
 // Adds the collections of the prelude to `d`. Skips the prelude if `d` is NULL.
-bool archive_read_prelude(struct dump *d, struct input *s, struct error *err);
+[[nodiscard]] bool archive_read_prelude(struct dump *d, struct input *s, struct error *err);
 // Reads the rest of the archive. Fails if a checksum is wrong or if a collection has no end.
-bool archive_read_documents(struct dump *d, const struct dump_file *file, struct input *s,
-                            const struct dump_reader *reader, struct error *err);
+[[nodiscard]] bool archive_read_documents(struct dump *d, const struct dump_file *file, struct input *s,
+                                          const struct dump_reader *reader, struct error *err);
 
 #endif

@@ -15,7 +15,7 @@ static void deliver(void *reading, const bson_t *doc) {
   r->reader->document(r->reader->ctx, r->collection, bson_get_data(doc), doc->len);
 }
 
-static bool read_bson(const struct reading *r, struct input *s, struct error *err) {
+[[nodiscard]] static bool read_bson(const struct reading *r, struct input *s, struct error *err) {
   const uint8_t *data;
   for (size_t len; input_peek(s, 1, &data);) {
     if (!input_read_document(s, &data, &len, err)) return false;
@@ -25,7 +25,8 @@ static bool read_bson(const struct reading *r, struct input *s, struct error *er
 }
 
 // The listing has already read the prelude and the byte order mark of a pipe.
-static bool read_stream(struct reading *r, const struct dump_file *file, struct input *s, struct error *err) {
+[[nodiscard]] static bool read_stream(struct reading *r, const struct dump_file *file, struct input *s,
+                                      struct error *err) {
   struct dump *d = r->dump;
   if (file->format == DUMP_ARCHIVE)
     return (d->pipe || archive_read_prelude(NULL, s, err)) && archive_read_documents(d, file, s, r->reader, err);
@@ -37,7 +38,7 @@ static bool read_stream(struct reading *r, const struct dump_file *file, struct 
   return true;
 }
 
-static bool read_file(void *reading, const struct found_file *found, struct error *err) {
+[[nodiscard]] static bool read_file(void *reading, const struct found_file *found, struct error *err) {
   struct reading *r = reading;
   const struct dump_file *file = map_gets(r->dump->by_path, found->path);
   return !file || read_stream(r, file, found->contents, err);

@@ -44,10 +44,11 @@ struct dump_reader {
 
 // Lists the collections of a directory, a bundle, a file or "-", and records the files that it skips. The list may be
 // empty. The arena of `files` owns the result. Returns NULL on failure.
-struct dump *dump_open(struct files *files, const char *path, struct progress *progress, struct error *err);
+[[nodiscard]] struct dump *dump_open(struct files *files, const char *path, struct progress *progress,
+                                     struct error *err);
 // Reads the documents of the collections that the reader wants. It may be called again unless d->pipe was set. An error
 // about damage names the file and the offset.
-bool dump_read(struct dump *d, const struct dump_reader *reader, struct error *err);
+[[nodiscard]] bool dump_read(struct dump *d, const struct dump_reader *reader, struct error *err);
 
 bool dump_is_view(const struct dump_collection *c);
 bool dump_is_time_series(const struct dump_collection *c);

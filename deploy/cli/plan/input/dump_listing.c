@@ -55,7 +55,7 @@ static void find_database(struct arena *a, const struct found_file *found, struc
 
 // --- recognizing files ---
 
-static bool read_metadata(struct arena *a, struct input *s, const bson_t **metadata, struct error *err) {
+[[nodiscard]] static bool read_metadata(struct arena *a, struct input *s, const bson_t **metadata, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   const uint8_t *data;
   input_decode_text(s);
@@ -66,7 +66,8 @@ static bool read_metadata(struct arena *a, struct input *s, const bson_t **metad
   return *metadata || input_damaged(s, 0, "it is not a complete JSON document", err);
 }
 
-static bool keep(struct listing *l, struct listed_file *f, enum file_kind kind, const char *stem, struct error *err) {
+[[nodiscard]] static bool keep(struct listing *l, struct listed_file *f, enum file_kind kind, const char *stem,
+                               struct error *err) {
   f->kind = kind;
   f->stem = stem ? stem : f->path;
   ARENA_PUSH(l->dump->arena, l->all, l->n, l->cap, f);
@@ -76,7 +77,7 @@ static bool keep(struct listing *l, struct listed_file *f, enum file_kind kind, 
          error_set(err, ERR_OperationFailed, "%s occurs twice in its archive. Unpack the archive first.", f->path);
 }
 
-static bool list_text(struct listing *l, struct listed_file *f, struct input *s, struct error *err) {
+[[nodiscard]] static bool list_text(struct listing *l, struct listed_file *f, struct input *s, struct error *err) {
   const char *stem = export_stem(l->dump->arena, f->path);
   const uint8_t *data;
   if (stem && !strcmp(basename(stem), "prelude")) { // it has only the versions of mongodump and of the server
@@ -91,7 +92,7 @@ static bool list_text(struct listing *l, struct listed_file *f, struct input *s,
   return true;
 }
 
-static bool list_file(void *listing, const struct found_file *found, struct error *err) {
+[[nodiscard]] static bool list_file(void *listing, const struct found_file *found, struct error *err) {
   struct listing *l = listing;
   struct arena *a = l->dump->arena;
   struct input *s = found->contents;
@@ -132,7 +133,7 @@ static struct dump_collection *add_dumped(struct dump *d, const struct listed_fi
   return c;
 }
 
-static bool find_metadata(const struct listing *l, struct listed_file *f, struct error *err) {
+[[nodiscard]] static bool find_metadata(const struct listing *l, struct listed_file *f, struct error *err) {
   const struct listed_file *listed = map_gets(l->by_stem[FILE_METADATA], f->stem);
   const char *beside = f->is_named ? path_with_suffix(l->dump->arena, f->stem, ".metadata.json") : NULL;
   struct progress unused = {0};
@@ -143,7 +144,7 @@ static bool find_metadata(const struct listing *l, struct listed_file *f, struct
   return s && read_metadata(l->dump->arena, s, &f->metadata, err);
 }
 
-static bool add_bson(const struct listing *l, struct listed_file *f, struct error *err) {
+[[nodiscard]] static bool add_bson(const struct listing *l, struct listed_file *f, struct error *err) {
   struct dump *d = l->dump;
   if (!find_metadata(l, f, err)) return false;
   if (!f->metadata && !strcmp(basename(f->stem), "oplog")) {
@@ -156,7 +157,7 @@ static bool add_bson(const struct listing *l, struct listed_file *f, struct erro
 }
 
 // Only a view or a time series collection has metadata without a file of documents.
-static bool add_metadata(const struct listing *l, const struct listed_file *f, struct error *err) {
+[[nodiscard]] static bool add_metadata(const struct listing *l, const struct listed_file *f, struct error *err) {
   const struct dump_collection described = {.metadata = f->metadata};
   bool has_documents = map_gets(l->by_stem[FILE_BSON], f->stem) != NULL;
   bool stands_alone = dump_is_view(&described) || dump_is_time_series(&described);
@@ -197,7 +198,7 @@ static void add_unnamed(struct dump *d, const struct listed_file *f) {
   add_file(d, f->path, f->kind == FILE_BSON ? DUMP_BSON : DUMP_EXPORT, d->n - 1);
 }
 
-static bool add_listed(const struct listing *l, struct listed_file *f, struct error *err) {
+[[nodiscard]] static bool add_listed(const struct listing *l, struct listed_file *f, struct error *err) {
   if (f->kind == FILE_ARCHIVE)
     add_archive(l->dump, f);
   else if (l->dump->pipe && f->stem == f->path)
@@ -215,7 +216,8 @@ static bool is_unpacked_export(const struct listing *l, const struct listed_file
 }
 
 // Adds the files of the kinds from `first` to `last`, unless the dump has collections already.
-static bool add_kinds(const struct listing *l, enum file_kind first, enum file_kind last, struct error *err) {
+[[nodiscard]] static bool add_kinds(const struct listing *l, enum file_kind first, enum file_kind last,
+                                    struct error *err) {
   bool is_superfluous = l->dump->n > 0;
   for (size_t i = 0; i < l->n; i++) {
     struct listed_file *f = l->all[i];
@@ -235,7 +237,7 @@ static void close_pipe(void *dump) {
 }
 
 // The metadata in a bundle can follow the documents, so a bundle must be read twice.
-static bool list_pipe(struct listing *l, struct error *err) {
+[[nodiscard]] static bool list_pipe(struct listing *l, struct error *err) {
   struct dump *d = l->dump;
   if (!(d->pipe = files_open(d->path, d->progress, err))) return false;
   arena_on_free(d->arena, close_pipe, d);
@@ -245,7 +247,7 @@ static bool list_pipe(struct listing *l, struct error *err) {
   return list_file(l, &(struct found_file){.path = name, .contents = d->pipe}, err);
 }
 
-static bool list_dumps(struct dump *d, struct listing *l, struct error *err) {
+[[nodiscard]] static bool list_dumps(struct dump *d, struct listing *l, struct error *err) {
   struct progress own = *d->progress; // a compressed tar file is read completely, but other files are not
   struct file_walk walk = {d->files, &own, d->has_inner_bundles, list_file, l};
   *l = (struct listing){.dump = d, .loose_exports = map_in_arena(d->arena)};

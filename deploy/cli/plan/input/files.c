@@ -124,9 +124,9 @@ static bool is_system_entry(const char *name) {
   return STRING_IS_ONE_OF(name, ".", "..", "lost+found", ".DS_Store") || !strncmp(name, "._", 2);
 }
 
-static bool visit_member(void *position, const char *path, struct input *contents, struct error *err);
+[[nodiscard]] static bool visit_member(void *position, const char *path, struct input *contents, struct error *err);
 
-static bool visit_stream(const struct position *at, struct input *s, bool is_top, struct error *err) {
+[[nodiscard]] static bool visit_stream(const struct position *at, struct input *s, bool is_top, struct error *err) {
   const struct file_walk *w = at->walk;
   const char *path = input_name(s), *reason = unsupported_binary_format(s);
   if (reason) return skip(at, path, reason);
@@ -144,15 +144,17 @@ static bool visit_member(void *position, const char *path, struct input *content
   return contents ? visit_stream(position, contents, false, err) : skip(position, path, "is not a regular file.");
 }
 
-static bool visit_file(const struct position *at, const char *path, struct error *err) {
+[[nodiscard]] static bool visit_file(const struct position *at, const char *path, struct error *err) {
   __attribute__((cleanup(input_cleanup))) struct input *s = files_open(path, at->walk->progress, err);
   return s && visit_stream(at, s, path == at->top, err);
 }
 
-static bool visit_directory(const struct position *at, const char *path, const struct stat *about, struct error *err);
+[[nodiscard]] static bool visit_directory(const struct position *at, const char *path, const struct stat *about,
+                                          struct error *err);
 
 // A dump with an unreadable part would be incomplete, so only other unreadable files are skipped.
-static bool visit_entry(const struct position *at, const char *directory, const char *name, struct error *err) {
+[[nodiscard]] static bool visit_entry(const struct position *at, const char *directory, const char *name,
+                                      struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const char *path = strcmp(directory, ".") ? arena_printf(a, "%s/%s", directory, name) : name;
   struct stat about;

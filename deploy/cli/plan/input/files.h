@@ -17,7 +17,7 @@ void files_use(struct files *f, const char *path);
 // Records a reason that continues the file's name, such as "is empty.". The last reason stays. It must outlive `f`.
 void files_skip(struct files *f, const char *path, const char *reason);
 // Sets an error that says that `path` has nothing that is `wanted`, with the reason for a skipped file. Returns false.
-bool files_none_usable(const struct files *f, const char *path, const char *wanted, struct error *err);
+[[nodiscard]] bool files_none_usable(const struct files *f, const char *path, const char *wanted, struct error *err);
 
 struct found_file {
   const char *path;       // a member of a bundle has the path BUNDLE/MEMBER
@@ -34,9 +34,9 @@ struct file_walk {
 };
 
 // Visits a file or "-", or each file in a directory or a bundle and below it. The order is the same for each call.
-bool files_walk(const struct file_walk *w, const char *path, struct error *err);
+[[nodiscard]] bool files_walk(const struct file_walk *w, const char *path, struct error *err);
 // Works like input_open(), and decompresses the contents.
-struct input *files_open(const char *path, struct progress *progress, struct error *err);
+[[nodiscard]] struct input *files_open(const char *path, struct progress *progress, struct error *err);
 
 // Expands the wildcards in each path that does not exist as written. Both lists end with NULL.
 const char **paths_expand(struct arena *a, const char *const *paths);

@@ -245,7 +245,8 @@ bool input_damaged(const struct input *s, int64_t offset, const char *why, struc
 // --- BSON ---
 
 // Returns NULL if a well-formed document follows, and otherwise the reason, which may point into *detail.
-static const char *peek_document(struct input *s, const uint8_t **data, size_t *len, struct error *detail) {
+[[nodiscard]] static const char *peek_document(struct input *s, const uint8_t **data, size_t *len,
+                                               struct error *detail) {
   uint32_t declared;
   if (input_peek(s, sizeof declared, data) < sizeof declared) return "it ends inside a document";
   memcpy(&declared, *data, sizeof declared);

@@ -11,7 +11,7 @@ enum { INPUT_MAX_DOCUMENT = (16 << 20) + (16 << 10) };
 struct input;
 
 // Opens a path, or standard input for "-". Returns NULL on failure. `path` and `progress` must outlive the stream.
-struct input *input_open(const char *path, struct progress *progress, struct error *err);
+[[nodiscard]] struct input *input_open(const char *path, struct progress *progress, struct error *err);
 
 struct input_source {
   // Returns the number of bytes, or 0 at the end. After an error, also sets *failure to a reason that lasts.
@@ -42,14 +42,14 @@ int64_t input_seek(struct input *s, int64_t offset, int whence); // Works like l
 // Returns whether the stream continues with a well-formed BSON document. Consumes nothing.
 bool input_has_document(struct input *s);
 // Consumes a BSON document and checks its structure. Returns false if the document is incomplete or damaged.
-bool input_read_document(struct input *s, const uint8_t **data, size_t *len, struct error *err);
+[[nodiscard]] bool input_read_document(struct input *s, const uint8_t **data, size_t *len, struct error *err);
 // Skips a byte order mark, and converts the rest of the stream from the encoding that it names to UTF-8.
 void input_decode_text(struct input *s);
 
 // Returns false and sets err if the stream has ended because of a read error or because of damaged compressed data.
-bool input_ok(const struct input *s, struct error *err);
+[[nodiscard]] bool input_ok(const struct input *s, struct error *err);
 bool input_is_cut(const struct input *s); // Returns whether the compressed data ended too early.
 // Sets an error that names the file and the offset, and returns false. A failure of the stream replaces `why`.
-bool input_damaged(const struct input *s, int64_t offset, const char *why, struct error *err);
+[[nodiscard]] bool input_damaged(const struct input *s, int64_t offset, const char *why, struct error *err);
 
 #endif

@@ -12,7 +12,8 @@ enum {
 };
 
 // Calls fn for each document of an export. Fails with the offset and the line if the text contains anything else.
-bool json_read_export(struct input *s, void (*fn)(void *ctx, const bson_t *doc), void *ctx, struct error *err);
+[[nodiscard]] bool json_read_export(struct input *s, void (*fn)(void *ctx, const bson_t *doc), void *ctx,
+                                    struct error *err);
 
 struct json_skipped {
   int64_t other_lines, old_log_lines, incomplete, not_utf8, beyond_limits;

@@ -60,7 +60,7 @@ static bool has_entries(const struct query_file *f) {
   return f->entries.total > f->entries.skipped[SKIP_FOREIGN];
 }
 
-static bool read_documents(struct query_file *f, struct input *s, struct error *err) {
+[[nodiscard]] static bool read_documents(struct query_file *f, struct input *s, struct error *err) {
   const uint8_t *data;
   for (size_t len; input_peek(s, 1, &data);) {
     if (f->entries.total == MAX_FOREIGN_DOCUMENTS && !has_entries(f)) break;
@@ -86,7 +86,7 @@ static const char *why_no_entries(const struct query_file *f, const char *guess)
          "test'. In mongosh, print entries with EJSON.stringify().";
 }
 
-static bool read_text(struct query_file *f, struct input *s, struct error *err) {
+[[nodiscard]] static bool read_text(struct query_file *f, struct input *s, struct error *err) {
   static const struct json_skipped nothing;
   json_scan_log(s, &(struct log_reader){take_entry, take_text, f}, &f->lines);
   f->is_cut = input_is_cut(s);

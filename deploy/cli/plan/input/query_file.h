@@ -16,6 +16,6 @@ struct query_file {
 };
 
 // Reads JSON text or BSON documents. Fails if the file is damaged.
-bool query_file_read(struct query_file *f, struct input *s, struct error *err);
+[[nodiscard]] bool query_file_read(struct query_file *f, struct input *s, struct error *err);
 
 #endif

@@ -43,7 +43,7 @@ static bool may_export_queries(struct input *s) {
   return false;
 }
 
-static bool read_found(void *search, const struct found_file *found, struct error *err) {
+[[nodiscard]] static bool read_found(void *search, const struct found_file *found, struct error *err) {
   struct search *x = search;
   struct query_sources *s = x->sources;
   const struct dump_collection *dumped = map_gets(s->dumped, found->path);

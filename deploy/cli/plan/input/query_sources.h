@@ -18,7 +18,8 @@ struct query_sources {
 };
 
 // Fails if a file is damaged, or if no file has entries. With `accepts_empty`, an empty file prevents the second error.
-bool query_sources_read(struct query_sources *s, const char *const *paths, bool accepts_empty, struct error *err);
+[[nodiscard]] bool query_sources_read(struct query_sources *s, const char *const *paths, bool accepts_empty,
+                                      struct error *err);
 // Returns whether entries were taken as fair although a log has revealed settings under which they may be biased. A second
 // reading with the same `hidden` corrects that.
 bool query_sources_may_hide_bias(const struct query_sources *s);

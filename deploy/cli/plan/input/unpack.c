@@ -112,12 +112,13 @@ static size_t read_member(void *unpacker, uint8_t *to, size_t room, const char *
   return n < 0 ? 0 : (size_t)n;
 }
 
-static bool bundle_damaged(const struct unpacker *u, const char *why, struct error *err) {
+[[nodiscard]] static bool bundle_damaged(const struct unpacker *u, const char *why, struct error *err) {
   return input_ok(u->packed, err) &&
          error_set(err, ERR_OperationFailed, "%s is damaged or incomplete: %s.", input_name(u->packed), why);
 }
 
-static bool visit_member(struct unpacker *u, struct archive_entry *entry, member_fn fn, void *ctx, struct error *err) {
+[[nodiscard]] static bool visit_member(struct unpacker *u, struct archive_entry *entry, member_fn fn, void *ctx,
+                                       struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf path = {0};
   const char *bundle = input_name(u->packed), *name = archive_entry_pathname(entry);
   if (archive_entry_filetype(entry) == AE_IFDIR) return true;
@@ -136,7 +137,7 @@ static bool visit_member(struct unpacker *u, struct archive_entry *entry, member
 }
 
 // libarchive accepts a tar file that is cut between two members, and it stops before the checksum of its compression.
-static bool check_tar_end(struct unpacker *u, struct error *err) {
+[[nodiscard]] static bool check_tar_end(struct unpacker *u, struct error *err) {
   const uint8_t *data;
   if (archive_filter_bytes(u->archive, 0) == archive_read_header_position(u->archive))
     return bundle_damaged(u, "it ends too early", err);
@@ -144,7 +145,7 @@ static bool check_tar_end(struct unpacker *u, struct error *err) {
   return input_ok(u->packed, err);
 }
 
-static bool visit_members(struct unpacker *u, member_fn fn, void *ctx, struct error *err) {
+[[nodiscard]] static bool visit_members(struct unpacker *u, member_fn fn, void *ctx, struct error *err) {
   struct archive_entry *entry;
   bool tar = is_tar(u->packed);
   (void)(tar ? archive_read_support_format_tar : archive_read_support_format_zip)(u->archive);

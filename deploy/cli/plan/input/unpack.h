@@ -13,6 +13,6 @@ bool is_bundle(struct input *s); // Consumes nothing.
 // during the call. `contents` is NULL for a link or a device.
 typedef bool (*member_fn)(void *ctx, const char *path, struct input *contents, struct error *err);
 // Calls fn for each member except the directories. Fails if fn fails or if the bundle is damaged or incomplete.
-bool bundle_each(struct input *s, member_fn fn, void *ctx, struct error *err);
+[[nodiscard]] bool bundle_each(struct input *s, member_fn fn, void *ctx, struct error *err);
 
 #endif

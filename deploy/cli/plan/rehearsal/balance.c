@@ -21,7 +21,7 @@ enum {
 
 // --- sharding ---
 
-static bool run_commands(struct session *s, struct sharding_commands c, struct error *err) {
+[[nodiscard]] static bool run_commands(struct session *s, struct sharding_commands c, struct error *err) {
   if (c.index_is_fallback) {
     if (session_run(s, "admin", c.shard, err)) return true;
     if (!strstr(err->message, NO_INDEX_MESSAGE) && !strstr(err->message, NO_VALID_INDEX_MESSAGE)) return false;
@@ -29,7 +29,7 @@ static bool run_commands(struct session *s, struct sharding_commands c, struct e
   return (!c.index || session_run(s, c.db, c.index, err)) && session_run(s, "admin", c.shard, err);
 }
 
-static bool apply_key(struct session *s, const struct rehearsed_collection *c, struct error *err) {
+[[nodiscard]] static bool apply_key(struct session *s, const struct rehearsed_collection *c, struct error *err) {
   const struct collection_plan *plan = c->plan;
   struct arena *a = s->op->arena;
   show_progress("Sharding %s", plan->ns);
@@ -93,8 +93,8 @@ static void choose_chunk_size(struct session *s, struct rehearsed_collection *c,
 }
 
 // configureCollectionBalancing does not accept less than 1 MB, so this function writes to the catalog.
-static bool set_chunk_size(struct session *s, const struct rehearsed_collection *c, uint8_t uuid[16],
-                           struct error *err) {
+[[nodiscard]] static bool set_chunk_size(struct session *s, const struct rehearsed_collection *c, uint8_t uuid[16],
+                                         struct error *err) {
   const bson_t *command =
       COMMAND(s, "findAndModify", "collections", "query", "{", "_id", BCON_UTF8(c->plan->ns), "}", "update", "{",
               "$set", "{", "maxChunkSizeBytes", BCON_INT64(c->chunk_bytes), "}", "}");
@@ -106,7 +106,8 @@ static bool set_chunk_size(struct session *s, const struct rehearsed_collection 
 
 // --- waiting ---
 
-static bool count_chunks(struct session *s, const uint8_t uuid[16], bool only_jumbo, int64_t *n, struct error *err) {
+[[nodiscard]] static bool count_chunks(struct session *s, const uint8_t uuid[16], bool only_jumbo, int64_t *n,
+                                       struct error *err) {
   bson_t *filter = arena_bson(s->op->arena);
   doc_append_uuid(filter, "uuid", uuid);
   if (only_jumbo) BSON_APPEND_BOOL(filter, "jumbo", true);
@@ -117,8 +118,8 @@ static bool count_chunks(struct session *s, const uint8_t uuid[16], bool only_ju
 
 // Waits until the collection is balanced or its number of chunks stops growing. The balancer is stopped to confirm
 // the result, because the sizes are only estimates during a migration.
-static bool await_balance(struct session *s, struct rehearsed_collection *c, const uint8_t uuid[16],
-                          struct error *err) {
+[[nodiscard]] static bool await_balance(struct session *s, struct rehearsed_collection *c, const uint8_t uuid[16],
+                                        struct error *err) {
   bool is_running = false;
   for (int64_t deadline = clock_mono_ms() + STALL_MS; clock_mono_ms() < deadline;) {
     arena_reset(s->op->arena);

@@ -5,6 +5,6 @@
 #include "deploy/cli/plan/rehearsal/session.h"
 
 // Sets the collection's chunk size and its numbers of chunks, and leaves the balancer stopped. Yields.
-bool shard_and_balance(struct session *s, struct rehearsed_collection *c, struct error *err);
+[[nodiscard]] bool shard_and_balance(struct session *s, struct rehearsed_collection *c, struct error *err);
 
 #endif

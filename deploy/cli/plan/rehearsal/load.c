@@ -65,14 +65,14 @@ static const bson_t *create_command(struct arena *a, const struct target *t) {
   return command;
 }
 
-static bool create_collection(struct session *s, struct target *t, struct error *err) {
+[[nodiscard]] static bool create_collection(struct session *s, struct target *t, struct error *err) {
   const bson_t *place = COMMAND(s, "enableSharding", BCON_UTF8(t->name.db), "primaryShard", "sh1");
   t->exists = session_run(s, "admin", place, err) && session_run(s, t->name.db, create_command(s->op->arena, t), err);
   if (!t->exists && t->rehearsed) t->rehearsed->error = "It could not be created.";
   return t->exists || note_rejection(s, "the name or the options", t, err);
 }
 
-static bool create_collections(struct load *l, struct error *err) {
+[[nodiscard]] static bool create_collections(struct load *l, struct error *err) {
   int64_t others = 0;
   for (struct target *t = l->targets; t < l->targets + l->spool->n; t++) {
     if (!t->rehearsed && ++others > MAX_OTHER_COLLECTIONS) continue;
@@ -84,7 +84,8 @@ static bool create_collections(struct load *l, struct error *err) {
   return true;
 }
 
-static bool create_index(struct session *s, const struct target *t, const bson_t *dumped, struct error *err) {
+[[nodiscard]] static bool create_index(struct session *s, const struct target *t, const bson_t *dumped,
+                                       struct error *err) {
   struct arena *a = s->op->arena;
   const char *name = doc_str(dumped, "name", "");
   if (!strcmp(name, "_id_") || doc_bool(dumped, "clustered", false)) return true;
@@ -97,7 +98,7 @@ static bool create_index(struct session *s, const struct target *t, const bson_t
   return session_run(s, t->name.db, command, err) || note_rejection(s, arena_printf(a, "the index %s", name), t, err);
 }
 
-static bool create_indexes(struct session *s, const struct target *t, struct error *err) {
+[[nodiscard]] static bool create_indexes(struct session *s, const struct target *t, struct error *err) {
   for (bson_iter_t it = doc_iter(part_at(s->op->arena, t->spooled->metadata, "indexes")); bson_iter_next(&it);) {
     const bson_t *index = ITER_DOC(&it);
     if (!create_index(s, t, index, err)) return false;
@@ -105,7 +106,7 @@ static bool create_indexes(struct session *s, const struct target *t, struct err
   return true;
 }
 
-static bool add_validator(struct session *s, const struct target *t, struct error *err) {
+[[nodiscard]] static bool add_validator(struct session *s, const struct target *t, struct error *err) {
   const bson_t *options = part_at(s->op->arena, t->spooled->metadata, "options");
   const bson_t *validator = part_at(s->op->arena, options, "validator");
   if (bson_empty(validator) || t->spooled->is_time_series) return true;
@@ -134,7 +135,8 @@ static int oldest_first(const void *left, const void *right) {
   return (a->position > b->position) - (a->position < b->position);
 }
 
-static bool record_age(void *load, const struct spooled_collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool record_age(void *load, const struct spooled_collection *c, const bson_t *doc,
+                                     struct error *err) {
   struct load *l = load;
   struct target *t = &l->targets[c->number];
   l->total += t->exists;
@@ -144,7 +146,7 @@ static bool record_age(void *load, const struct spooled_collection *c, const bso
   return true;
 }
 
-static bool find_newest(struct load *l, struct error *err) {
+[[nodiscard]] static bool find_newest(struct load *l, struct error *err) {
   bool ok = spool_each(l->spool, record_age, l, err);
   for (struct target *t = l->targets; t < l->targets + l->spool->n; t++) {
     struct age *ages = (struct age *)t->ages.data;
@@ -173,7 +175,7 @@ static bool count_rejected(struct load *l, struct target *t, int64_t documents, 
   return !ends_rehearsal(err);
 }
 
-static bool send_batch(struct load *l, struct error *err) {
+[[nodiscard]] static bool send_batch(struct load *l, struct error *err) {
   struct session *s = l->session;
   struct target *t = l->batch_target;
   struct arena *a = s->op->arena;
@@ -199,7 +201,8 @@ static bool send_batch(struct load *l, struct error *err) {
   return count_rejected(l, t, bson_count_keys(errors), err);
 }
 
-static bool add_to_batch(void *load, const struct spooled_collection *c, const bson_t *doc, struct error *err) {
+[[nodiscard]] static bool add_to_batch(void *load, const struct spooled_collection *c, const bson_t *doc,
+                                       struct error *err) {
   struct load *l = load;
   struct target *t = &l->targets[c->number];
   if (!t->exists || next_is_newest(t, doc) != l->wants_newest) return true;
@@ -213,7 +216,7 @@ static bool add_to_batch(void *load, const struct spooled_collection *c, const b
   return true;
 }
 
-static bool insert_documents(struct load *l, bool newest, struct error *err) {
+[[nodiscard]] static bool insert_documents(struct load *l, bool newest, struct error *err) {
   l->wants_newest = newest;
   for (size_t i = 0; i < l->spool->n; i++) l->targets[i].position = 0;
   bool ok = spool_each(l->spool, add_to_batch, l, err) && send_batch(l, err);

@@ -9,7 +9,7 @@ struct load;
 
 // Creates the collections, inserts the older documents and builds the indexes. Adds a note for anything that the cluster
 // rejects. Returns a state that the plan's arena owns, or NULL after an error.
-struct load *load_collections(struct session *s, struct error *err);
-bool load_newest(struct load *l, struct error *err); // Inserts the remaining documents.
+[[nodiscard]] struct load *load_collections(struct session *s, struct error *err);
+[[nodiscard]] bool load_newest(struct load *l, struct error *err); // Inserts the remaining documents.
 
 #endif

@@ -63,14 +63,14 @@ static void set_shares(struct arena *a, struct layout *l, enum measure m, const 
 }
 
 // A shard can only estimate its size while it has orphans, so each migration waits for their deletion.
-static bool prepare_balancer(struct session *s, struct error *err) {
+[[nodiscard]] static bool prepare_balancer(struct session *s, struct error *err) {
   const bson_t *wait = COMMAND(s, "findAndModify", "settings", "query", "{", "_id", "balancer", "}", //
                                "update", "{", "$set", "{", "_waitForDelete", BCON_BOOL(true), "}", "}");
   return session_set_balancer(s, false, err) && session_run(s, "config", wait, err);
 }
 
 // The collections are balanced one at a time, as the prediction assumes.
-static bool balance_all(struct session *s, struct error *err) {
+[[nodiscard]] static bool balance_all(struct session *s, struct error *err) {
   for (size_t i = 0; i < s->rehearsal->n_collections; i++) {
     struct rehearsed_collection *c = &s->rehearsal->collections[i];
     if (!c->error && !c->documents) c->error = "None of its documents was loaded.";
@@ -81,7 +81,7 @@ static bool balance_all(struct session *s, struct error *err) {
   return true;
 }
 
-static bool measure_all(struct session *s, struct load *load, struct error *err) {
+[[nodiscard]] static bool measure_all(struct session *s, struct load *load, struct error *err) {
   struct rehearsal *r = s->rehearsal;
   struct arena *a = s->plan->arena;
   struct distribution *before = arena_alloc(a, r->n_collections * sizeof *before), after;
@@ -117,7 +117,7 @@ static void run_steps(struct operation *op, void *attempt) {
   loop_stop(op->loop);
 }
 
-static bool run_on_cluster(struct session *s, struct error *err) {
+[[nodiscard]] static bool run_on_cluster(struct session *s, struct error *err) {
   struct attempt x = {s, err};
   if (!log_open("/dev/null", true, err)) return false;
   struct loop *loop = loop_new();

@@ -23,7 +23,7 @@ struct record {
   uint32_t collection, len;
 };
 
-static bool file_failed(struct error *err) {
+[[nodiscard]] static bool file_failed(struct error *err) {
   return error_set(err, ERR_OperationFailed,
                    "Cannot keep the documents in a temporary file: %s. Choose another directory with TMPDIR.",
                    strerror(errno));

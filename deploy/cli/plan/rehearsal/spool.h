@@ -28,7 +28,7 @@ struct spool {
 };
 
 // Returns a spool that the arena owns, or NULL if the file cannot be created.
-struct spool *spool_new(struct arena *a, int64_t budget, struct error *err);
+[[nodiscard]] struct spool *spool_new(struct arena *a, int64_t budget, struct error *err);
 // Adds a collection or a view, before the first document. The arguments must outlive the spool.
 struct spooled_collection *spool_declare(struct spool *s, const char *ns, const bson_t *metadata);
 // Adds a document. spool_each() reports a failure.
@@ -38,6 +38,6 @@ double spool_rate(const struct spool *s, const struct spooled_collection *c);
 
 typedef bool (*spooled_fn)(void *ctx, const struct spooled_collection *c, const bson_t *doc, struct error *err);
 // Calls fn for each kept document until it fails. Yields only if fn does.
-bool spool_each(struct spool *s, spooled_fn fn, void *ctx, struct error *err);
+[[nodiscard]] bool spool_each(struct spool *s, spooled_fn fn, void *ctx, struct error *err);
 
 #endif

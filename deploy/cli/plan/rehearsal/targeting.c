@@ -28,7 +28,7 @@ struct weighted_filter {
 };
 
 // Counts nothing if the router rejects the filter. Targeting is the same under every collation but the simple one.
-static bool route(struct tally *t, struct weighted_filter q, struct error *err) {
+[[nodiscard]] static bool route(struct tally *t, struct weighted_filter q, struct error *err) {
   struct session *s = t->session;
   const bson_t *find = COMMAND(s, "find", BCON_UTF8(t->name.collection), "filter", BCON_DOCUMENT(q.filter), //
                                "collation", "{", "locale", BCON_UTF8(q.is_collated ? "en" : "simple"), "}");
@@ -46,7 +46,7 @@ static bool route(struct tally *t, struct weighted_filter q, struct error *err) 
   return true;
 }
 
-static bool route_shape(struct tally *t, const struct query_shape *q, double total, struct error *err) {
+[[nodiscard]] static bool route_shape(struct tally *t, const struct query_shape *q, double total, struct error *err) {
   bool restricts_key = shape_reach(q->shape, &t->key) != REACH_NO_KEY;
   double with_values = (double)q->with_values / total, before = t->routed, wanted = EXPLAINED_QUERIES * with_values;
   size_t n = (size_t)fmin((double)q->n_examples, restricts_key ? ceil(wanted) : fmin(wanted, EXPLAINED_BROADCASTS));
@@ -68,7 +68,7 @@ static bool route_shape(struct tally *t, const struct query_shape *q, double tot
 // --- queries without values ---
 
 // Returns an array of random documents. The field "0" of each has its value of the key's first field, and so on.
-static const bson_t *sample_keys(struct tally *t, size_t fields, struct error *err) {
+[[nodiscard]] static const bson_t *sample_keys(struct tally *t, size_t fields, struct error *err) {
   struct session *s = t->session;
   struct arena *a = s->op->arena;
   bson_t *values = arena_bson(a);
@@ -94,7 +94,7 @@ static const bson_t *equalities(struct arena *a, const struct shard_key *key, co
   return filter;
 }
 
-static bool route_like_documents(struct tally *t, size_t fields, struct error *err) {
+[[nodiscard]] static bool route_like_documents(struct tally *t, size_t fields, struct error *err) {
   struct arena *a = t->session->op->arena;
   arena_reset(a);
   const bson_t *sample = sample_keys(t, fields, err);
@@ -108,7 +108,7 @@ static bool route_like_documents(struct tally *t, size_t fields, struct error *e
   return true;
 }
 
-static bool route_without_values(struct tally *t, const char *ns, struct error *err) {
+[[nodiscard]] static bool route_without_values(struct tally *t, const char *ns, struct error *err) {
   struct session *s = t->session;
   if (!route(t, (struct weighted_filter){arena_bson(s->op->arena), .share = t->without_key}, err)) return false;
   double before = t->routed;

@@ -6,6 +6,6 @@
 #include "deploy/cli/plan/rehearsal/session.h"
 
 // Sets the measured shares of the queries, unless the input has none that can be routed. Yields.
-bool measure_targeting(struct session *s, struct rehearsed_collection *c, struct error *err);
+[[nodiscard]] bool measure_targeting(struct session *s, struct rehearsed_collection *c, struct error *err);
 
 #endif

@@ -9,11 +9,11 @@
 struct daemon_files;
 
 // Opens the files in the run's directory. The history's contents are allocated from `a` too. Returns NULL after an error.
-struct daemon_files *daemon_files_open(struct arena *a, const char *run, struct error *err);
+[[nodiscard]] struct daemon_files *daemon_files_open(struct arena *a, const char *run, struct error *err);
 void daemon_files_close(struct daemon_files *f);
 // Adds the new events to the history, and notes whether the last round's outage has begun.
 void daemon_files_read(struct daemon_files *f, struct outage_history *h);
 // Adds a round to the history, and orders its outage.
-bool daemon_files_order(struct daemon_files *f, struct outage_history *h, size_t work, struct error *err);
+[[nodiscard]] bool daemon_files_order(struct daemon_files *f, struct outage_history *h, size_t work, struct error *err);
 
 #endif

@@ -28,7 +28,7 @@ enum { STOP_SECONDS = 40 };    // outlasts a driver's default search for a serve
 enum { LASTING_SECONDS = 14 }; // with the stop, it must add less than a minute to a run
 enum { POLL_MS = 100, MIN_RECOVERY_MS = 1000, EXIT_NO_VERDICT = 2 };
 
-static bool read_times(const struct command_line *line, struct outage_times *t, struct error *err) {
+[[nodiscard]] static bool read_times(const struct command_line *line, struct outage_times *t, struct error *err) {
   const char *variable = getenv(SPEED_VARIABLE);
   int64_t second = 1000 / MIN(100, MAX(1, variable ? strtol(variable, NULL, 10) : 1));
   *t = (struct outage_times){.window_ms = 18 * second,
@@ -95,7 +95,7 @@ static void observe(struct run *r) {
 }
 
 // Carries out a step, and records it in the history.
-static bool act(struct run *r, const struct outage_decision *d, struct error *err) {
+[[nodiscard]] static bool act(struct run *r, const struct outage_decision *d, struct error *err) {
   struct outage_history *h = r->history;
   switch (d->step) {
   case STEP_ORDER: return daemon_files_order(r->files, h, d->target, err);

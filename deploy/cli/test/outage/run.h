@@ -6,7 +6,7 @@
 #include "deploy/cli/test/test_cluster.h"
 
 // Validates --outage, --check and --recoveryTime. Fails with BadValue.
-bool outage_check_options(const struct command_line *line, struct error *err);
+[[nodiscard]] bool outage_check_options(const struct command_line *line, struct error *err);
 
 // The state that the first run leaves for the control run. It starts as zeros.
 struct outage_test {

@@ -10,7 +10,8 @@
 #include "deploy/cli/cluster/folder.h"
 
 // Kills either the routers or the other daemons of a reply to "status".
-static bool kill_listed(const struct test_cluster *c, const bson_t *status, bool routers, struct error *err) {
+[[nodiscard]] static bool kill_listed(const struct test_cluster *c, const bson_t *status, bool routers,
+                                      struct error *err) {
   for (const bson_t **daemon = array_docs(c->arena, status, "members", NULL); *daemon; daemon++) {
     bool is_router = !strcmp(doc_str(*daemon, "set", ""), "mongos");
     if (is_router != routers || !doc_i64(*daemon, "pid", 0)) continue;

@@ -6,13 +6,13 @@
 #include "deploy/cli/test/test_cluster.h"
 
 // Kills every daemon of the cluster. The launcher keeps their data and their ports.
-bool stop_kill_daemons(const struct test_cluster *c, struct error *err);
+[[nodiscard]] bool stop_kill_daemons(const struct test_cluster *c, struct error *err);
 // Starts the daemons again, and waits for their elections.
-bool stop_revive_daemons(const struct test_cluster *c, struct error *err);
+[[nodiscard]] bool stop_revive_daemons(const struct test_cluster *c, struct error *err);
 
 // Announces the beginning or the end of the stop to the servers that the service has started itself (../own_servers.h).
 // `run` is the run's directory.
-bool stop_announce(const char *run, bool is_in_force, struct error *err);
+[[nodiscard]] bool stop_announce(const char *run, bool is_in_force, struct error *err);
 // Returns true between the two announcements.
 bool stop_is_in_force(const char *run);
 

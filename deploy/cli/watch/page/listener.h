@@ -19,7 +19,7 @@ struct listener_settings {
 };
 
 // Returns NULL after an error, which is a sentence for the user.
-struct listener *listener_open(const struct listener_settings *settings, struct error *err);
+[[nodiscard]] struct listener *listener_open(const struct listener_settings *settings, struct error *err);
 int listener_port(const struct listener *l);
 // Releases the port at once. The memory is freed in the next turn of the loop. `l` may be NULL.
 void listener_close(struct listener *l);

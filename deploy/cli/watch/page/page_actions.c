@@ -28,8 +28,8 @@ struct page_actions {
 
 // --- the stage ---
 
-static bool run_fault(struct operation *op, void *actions, const struct daemon_state *target, const bson_t *command,
-                      struct error *err) {
+[[nodiscard]] static bool run_fault(struct operation *op, void *actions, const struct daemon_state *target,
+                                    const bson_t *command, struct error *err) {
   const struct page_actions *x = actions;
   const struct evidence *p = x->stage.observer->evidence;
   const struct daemon_state *via = target;
@@ -42,7 +42,7 @@ static bool run_fault(struct operation *op, void *actions, const struct daemon_s
   return stage_call(op, &x->stage, via, "admin", command, &reply, err);
 }
 
-static bool start_writer(struct operation *op, void *actions, const char *set, struct error *err) {
+[[nodiscard]] static bool start_writer(struct operation *op, void *actions, const char *set, struct error *err) {
   const struct page_actions *x = actions;
   int64_t enough = page_writer_acknowledged(x->writer) + FIRST_INSERTS;
   int64_t until_ms = loop_now_ms(op->loop) + FIRST_INSERTS_MS;
@@ -62,7 +62,7 @@ static const char *address_of(void *actions, const char *host) {
   return plain_set_address(x->set, host);
 }
 
-static const char *own_database(struct operation *op, void *actions, const char *set, struct error *err) {
+[[nodiscard]] static const char *own_database(struct operation *op, void *actions, const char *set, struct error *err) {
   return PAGE_DATABASE;
 }
 
@@ -74,7 +74,7 @@ static void demonstrate(struct operation *op, void *actions) {
   x->demonstrating = NULL;
 }
 
-static bool start_demo(struct page_actions *x, const char *name, struct error *err) {
+[[nodiscard]] static bool start_demo(struct page_actions *x, const char *name, struct error *err) {
   if (x->demonstrating) return error_set(err, ERR_ConflictingOperationInProgress, "Another demonstration is running.");
   x->demo = set_demo_find(name);
   if (!x->demo) return error_set(err, ERR_BadValue, "Unknown demonstration: %s", name);
@@ -96,7 +96,8 @@ static void repair(struct operation *op, void *arg) {
   r->op = NULL;
 }
 
-static bool start_repair(struct page_actions *x, const char *action, const char *target, struct error *err) {
+[[nodiscard]] static bool start_repair(struct page_actions *x, const char *action, const char *target,
+                                       struct error *err) {
   const struct evidence *e = x->stage.observer->evidence;
   struct repair *r = x->repairs;
   while (r->op)

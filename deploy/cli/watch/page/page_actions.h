@@ -16,6 +16,6 @@ void page_actions_tick(struct page_actions *x);
 // Appends the array `actions`, which names the repairs that a page can request.
 void page_actions_append(bson_t *hello, bool has_launcher);
 // Starts an action, whose result becomes events.
-bool page_actions_start(struct page_actions *x, const bson_t *order, struct error *err);
+[[nodiscard]] bool page_actions_start(struct page_actions *x, const bson_t *order, struct error *err);
 
 #endif

@@ -50,13 +50,13 @@ static bool is_always_live(void *ctx, const char *set) {
   return true;
 }
 
-static bool tick_round(struct operation *op, void *server, bool *more, struct error *err) {
+[[nodiscard]] static bool tick_round(struct operation *op, void *server, bool *more, struct error *err) {
   struct page_server *p = server;
   page_actions_tick(p->actions);
   return op_sleep(op, TICK_MS, err) && has_page(p);
 }
 
-static bool requests_round(struct operation *op, void *server, bool *more, struct error *err) {
+[[nodiscard]] static bool requests_round(struct operation *op, void *server, bool *more, struct error *err) {
   struct page_server *p = server;
   web_serve_requests(op, p->web, p->observer);
   return op_sleep(op, WEB_REQUESTS_POLL_MS, err);
@@ -167,7 +167,7 @@ static const char *closure(void *server) {
   return page_server_closure(server);
 }
 
-static bool act(void *server, const bson_t *order, struct error *err) {
+[[nodiscard]] static bool act(void *server, const bson_t *order, struct error *err) {
   const struct page_server *p = server;
   if (!strcmp(doc_str(order, "do", ""), "choose_set")) return true; // The only set is always live.
   if (!p->actions) return error_set(err, ERR_HostUnreachable, "No member has responded yet.");

@@ -37,8 +37,8 @@ struct page_writer {
   struct insert_report report;
 };
 
-static bool call(struct operation *op, struct page_writer *w, const struct daemon_state *d, const bson_t *body,
-                 int64_t timeout_ms, const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool call(struct operation *op, struct page_writer *w, const struct daemon_state *d,
+                               const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err) {
   struct remote_command command = {.db = PAGE_DATABASE, .body = body, .timeout_ms = timeout_ms};
   return connections_call(op, &w->connections, plain_set_address(w->set, d->host), &command, reply, err);
 }
@@ -89,7 +89,7 @@ struct insert_session {
 };
 
 // Begins the next insert, or makes one more attempt at the current one.
-static bool insert_step(struct operation *op, void *session, bool *more, struct error *err) {
+[[nodiscard]] static bool insert_step(struct operation *op, void *session, bool *more, struct error *err) {
   struct insert_session *s = session;
   struct page_writer *w = s->writer;
   *more = w->on;

@@ -20,7 +20,7 @@ static const char *recipient_address(const struct watch_writer *w) {
   return primary ? plain_set_address(f->plain, primary->host) : NULL;
 }
 
-static bool check_write_reply(const bson_t *reply, struct error *err) {
+[[nodiscard]] static bool check_write_reply(const bson_t *reply, struct error *err) {
   bson_t errors, failure;
   bool failed = doc_doc(reply, "writeConcernError", &failure) ||
                 (doc_doc(reply, "writeErrors", &errors) && doc_doc(&errors, "0", &failure));

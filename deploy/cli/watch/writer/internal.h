@@ -71,8 +71,8 @@ static inline void numbers_add(struct buf *set, int64_t number) {
 // Returns the feed's router, or the primary of a plain set. Returns NULL if that set has none.
 const struct daemon_state *writer_recipient(const struct watch_writer *w);
 // Runs a command on that daemon. Returns the reply in op's arena, or NULL after an error, also a write error.
-const bson_t *writer_call(struct operation *op, struct watch_writer *w, const char *db, const bson_t *body,
-                          int64_t timeout_ms, struct error *err);
+[[nodiscard]] const bson_t *writer_call(struct operation *op, struct watch_writer *w, const char *db,
+                                        const bson_t *body, int64_t timeout_ms, struct error *err);
 // Runs a find on the database `config`, and returns a reply that has all results in its first batch, or NULL.
 const bson_t *writer_find(struct operation *op, struct watch_writer *w, const char *collection, const bson_t *filter);
 // Prints an error unless it repeats *previous, which it updates.
@@ -88,7 +88,7 @@ void ranges_check_drop(struct operation *op, struct watch_writer *w);
 
 // --- placement.c ---
 // Creates the collection as soon as the config servers and one shard are available, or the plain set.
-bool placement_create(struct operation *op, struct watch_writer *w, struct error *err);
+[[nodiscard]] bool placement_create(struct operation *op, struct watch_writer *w, struct error *err);
 // Moves a range to a shard that has never had one, or off a draining shard. Returns the milliseconds until the next call.
 int64_t placement_maintain(struct operation *op, struct watch_writer *w);
 

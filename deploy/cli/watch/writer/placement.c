@@ -11,7 +11,8 @@
 enum { CHECK_MS = 1000, FAILED_MOVE_PAUSE_MS = 4000 };
 
 // Runs a command, and frees it.
-static bool run(struct operation *op, struct watch_writer *w, const char *db, bson_t *body, struct error *err) {
+[[nodiscard]] static bool run(struct operation *op, struct watch_writer *w, const char *db, bson_t *body,
+                              struct error *err) {
   bool ok = writer_call(op, w, db, body, WRITE_MS, err) != NULL;
   bson_destroy(body);
   return ok;
@@ -58,7 +59,7 @@ static bool all_shards_cooperate(const struct evidence *p) {
 }
 
 // An empty collection gets a chunk on every shard. A collection with a document starts on its primary shard alone.
-static bool keep_on_primary_shard(struct operation *op, struct watch_writer *w, struct error *err) {
+[[nodiscard]] static bool keep_on_primary_shard(struct operation *op, struct watch_writer *w, struct error *err) {
   bson_t *insert = BCON_NEW("insert", BCON_UTF8(w->collection), "documents", "[", "{", "_id", BCON_INT64(0), "}", "]");
   if (!run(op, w, w->database, insert, err) && err->code != ERR_DuplicateKey) return false;
   return run(op, w, w->database,
@@ -67,7 +68,7 @@ static bool keep_on_primary_shard(struct operation *op, struct watch_writer *w, 
              err);
 }
 
-static bool create(struct operation *op, struct watch_writer *w, const char *primary, struct error *err) {
+[[nodiscard]] static bool create(struct operation *op, struct watch_writer *w, const char *primary, struct error *err) {
   bson_t *enable = BCON_NEW("enableSharding", BCON_UTF8(w->database));
   if (primary) BSON_APPEND_UTF8(enable, "primaryShard", primary);
   w->may_exist = true;
@@ -76,12 +77,12 @@ static bool create(struct operation *op, struct watch_writer *w, const char *pri
   return run(op, w, "admin", BCON_NEW("shardCollection", BCON_UTF8(w->ns), "key", "{", "_id", "hashed", "}"), err);
 }
 
-static bool create_unsharded(struct operation *op, struct watch_writer *w, struct error *err) {
+[[nodiscard]] static bool create_unsharded(struct operation *op, struct watch_writer *w, struct error *err) {
   w->may_exist |= writer_recipient(w) != NULL;
   return run(op, w, w->database, BCON_NEW("create", BCON_UTF8(w->collection)), err) || err->code == ERR_NamespaceExists;
 }
 
-static bool create_sharded(struct operation *op, struct watch_writer *w, struct error *err) {
+[[nodiscard]] static bool create_sharded(struct operation *op, struct watch_writer *w, struct error *err) {
   const struct evidence *p = w->feed->evidence;
   if (!evidence_is_complete(p) || !set_is_usable(p, CONFIG_SET))
     return error_set(err, ERR_HostUnreachable, "The config servers are unavailable");

@@ -47,7 +47,7 @@ static void take_ids(struct inquiry *q, const bson_t *ids) {
   }
 }
 
-static bool ask_batch(struct operation *op, void *inquiry, bool *more, struct error *err) {
+[[nodiscard]] static bool ask_batch(struct operation *op, void *inquiry, bool *more, struct error *err) {
   struct inquiry *q = inquiry;
   struct search *s = q->search;
   const struct feed *f = s->writer->feed;
@@ -92,7 +92,7 @@ static const char *obstacle_text(struct arena *a, const struct inquiry *all, siz
 }
 
 // All shards count, because a range can migrate after a rollback.
-static bool ask_all(struct operation *op, void *search, bool *more, struct error *err) {
+[[nodiscard]] static bool ask_all(struct operation *op, void *search, bool *more, struct error *err) {
   struct search *s = search;
   const struct evidence *p = s->writer->feed->evidence;
   struct inquiry *all = arena_zalloc(op->arena, p->n * sizeof *all);

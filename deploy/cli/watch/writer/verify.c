@@ -86,7 +86,7 @@ static const char *read_level(struct arena *a, const struct shard_check *c) {
                                                                                                : "linearizable";
 }
 
-static bool verify_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
+[[nodiscard]] static bool verify_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct shard_check *c = ctx;
   struct watch_writer *w = c->writer;
   const bson_t *numbers = next_numbers(op->arena, c);

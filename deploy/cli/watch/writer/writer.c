@@ -26,11 +26,11 @@ static void use_collection(struct watch_writer *w, const char *ns) {
   buf_clear(&w->inserted);
 }
 
-static bool place_round(struct operation *op, void *writer, bool *more, struct error *err) {
+[[nodiscard]] static bool place_round(struct operation *op, void *writer, bool *more, struct error *err) {
   return op_sleep(op, placement_maintain(op, writer), err);
 }
 
-static bool refresh_round(struct operation *op, void *writer, bool *more, struct error *err) {
+[[nodiscard]] static bool refresh_round(struct operation *op, void *writer, bool *more, struct error *err) {
   ranges_refresh(op, writer);
   return op_sleep(op, REFRESH_MS, err);
 }
