@@ -10,4 +10,4 @@ export TOOL_FLAGS
 # C has no using declarations, and the search for them would take a tenth of the time.
 { git ls-files '*.cc'; git ls-files '*.c' | grep -vxFf tests/tidy-exempt.txt | xargs -n 4; } | xargs -P "$(nproc)" -L 1 sh -c '
   case $1 in *.cc) language="-std=gnu++23 -DNDEBUG -Wno-cpp" ;; *) language=-std=gnu23 CHECKS=${CHECKS:--misc-unused-using-decls} ;; esac
-  clang-tidy-22 --quiet ${CHECKS:+--checks="$CHECKS"} "$@" -- $language $TOOL_FLAGS 2>/dev/null' tidy
+  clang-tidy-22 --experimental-custom-checks --quiet ${CHECKS:+--checks="$CHECKS"} "$@" -- $language $TOOL_FLAGS 2>/dev/null' tidy
