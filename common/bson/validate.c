@@ -215,8 +215,8 @@ static void skip_plain_elements(struct walk *w, size_t end) {
 }
 
 // It is not inlined, because its large frame must stay out of the recursion of nests_within().
-__attribute__((noinline)) static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool checks_text,
-                                               struct error *err) {
+[[nodiscard]] __attribute__((noinline)) static bool validate(const uint8_t *data, size_t len, size_t max_depth,
+                                                             bool checks_text, struct error *err) {
   struct walk w;
   w.data = data;
   w.at = w.depth = 0;

@@ -9,7 +9,8 @@ struct auth *node_auth_new(struct node *n); // Call it before the node's paramet
 
 extern const struct command node_user_commands[];
 
-#define MANAGEMENT_COMMAND(name, flags, run, help) bool(run)(struct request * r, bson_t * reply, struct error * err);
+#define MANAGEMENT_COMMAND(name, flags, run, help)                                                                     \
+  [[nodiscard]] bool(run)(struct request * r, bson_t * reply, struct error * err);
 #include "common/auth/management_commands.def"
 #undef MANAGEMENT_COMMAND
 

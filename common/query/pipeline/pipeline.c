@@ -107,7 +107,8 @@ static void run_pull(void *pull) {
 }
 
 // Each stage calls the one before it, so a long pipeline needs more than one stack.
-__attribute__((noinline)) static bool pull_on_further_stack(struct stage *s, const bson_t **doc, struct error *err) {
+[[nodiscard]] __attribute__((noinline)) static bool pull_on_further_stack(struct stage *s, const bson_t **doc,
+                                                                          struct error *err) {
   struct pull x = {s, doc, err};
   stack_growth.call(run_pull, &x);
   return x.ok;

@@ -8,6 +8,6 @@
 bool halt_is_temporary(const char *name, const bson_t *request);
 // Runs such a command for the controller's client. If this daemon is a target, it stops after its reply. A restart then
 // has the field `restarting`, because it cannot wait for its own return.
-fault_request request_halt;
+[[nodiscard]] fault_request request_halt;
 
 #endif

@@ -8,8 +8,8 @@
 // Returns the handler of a command such as "step-down", or NULL.
 fault_request *fault_request_find(const char *name);
 
-fault_request request_cut, request_join, request_delay, request_lag, request_hold, request_release, request_step_down,
-    request_stall;
+[[nodiscard]] fault_request request_cut, request_join, request_delay, request_lag, request_hold, request_release,
+    request_step_down, request_stall;
 
 // Makes a primary hand over to a secondary, and waits for the successor.
 [[nodiscard]] bool step_down_primary(struct operation *op, const struct controller *c,
