@@ -218,26 +218,24 @@ static void names_cleanup(struct names *names) {
   JS_FreePropertyEnum(names->js, names->all, names->n);
 }
 
-static bool is_index(JSContext *js, JSAtom name, uint32_t position) {
-  JSAtom expected = JS_NewAtomUInt32(js, position);
-  JS_FreeAtom(js, expected);
-  if (name == expected) return true;
-  const char *text = JS_AtomToCString(js, name);
-  bool digits = text && *text && !text[strspn(text, "0123456789")];
-  JS_FreeCString(js, text);
-  return digits;
-}
-
-// Writes an object's properties. An array loses its holes and its named properties.
-static bool put_properties(struct writer *w, JSValue object, bool array) {
+static bool put_properties(struct writer *w, JSValue object) {
   struct names names __attribute__((cleanup(names_cleanup))) = {.js = w->js};
   bool ok = names_read(&names, object);
-  for (uint32_t i = 0; ok && i < names.n; i++) {
+  for (uint32_t i = 0; ok && i < names.n; i++) ok = put_field(w, object, names.all[i].atom, NULL, false);
+  return ok;
+}
+
+// A hole is written as undefined, so that the later elements keep their positions. Named properties are omitted.
+static bool put_elements(struct writer *w, JSValue array) {
+  int64_t length;
+  bool ok = JS_GetLength(w->js, array, &length) == 0;
+  for (uint32_t i = 0; ok && i < length; i++) {
     char digits[ARRAY_KEY_BYTES];
-    const char *index = NULL;
-    if (array && !is_index(w->js, names.all[i].atom, i)) break;
-    if (array) (void)array_key(i, &index, digits);
-    ok = put_field(w, object, names.all[i].atom, index, false);
+    const char *key;
+    (void)array_key(i, &key, digits);
+    JSAtom index = JS_NewAtomUInt32(w->js, i);
+    ok = put_field(w, array, index, key, false);
+    JS_FreeAtom(w->js, index);
   }
   return ok;
 }
@@ -263,7 +261,7 @@ static bool put_in_original_order(struct writer *w, JSValue object, const bson_v
       ok = put_field(w, rest, name, NULL, BSON_ITER_HOLDS_INT32(&it)) && JS_DeleteProperty(js, rest, name, 0) >= 0;
     JS_FreeAtom(js, name);
   }
-  return ok && put_properties(w, rest, false);
+  return ok && put_properties(w, rest);
 }
 
 // Returns true if the values are equal, except for ints that have become doubles.
@@ -287,7 +285,10 @@ static bool put_container(struct writer *w, JSValue object, bool array) {
     return fail(w->js, 17279, "the result of a script is nested too deeply, or contains itself");
   bool received = view_original(JS_GetOpaque(object, document_class) ?: lazy_document_original(object), &original);
   if (!put_int32(w, 0) ||
-      !(received ? put_in_original_order(w, object, &original) : put_properties(w, object, array)) || !put(w, "", 1))
+      !(received ? put_in_original_order(w, object, &original)
+        : array  ? put_elements(w, object)
+                 : put_properties(w, object)) ||
+      !put(w, "", 1))
     return false;
   set_length(w, at, w->len - at);
   w->depth--;

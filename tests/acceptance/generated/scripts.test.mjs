@@ -97,6 +97,11 @@ test('deleteMany with $where deletes only the documents that match', async () =>
   assert.deepEqual((await run('db', { distinct: 'posts', key: '_id' })).values, [100, 513, 9000]);
 });
 
+test('only a nested array keeps its holes, as on MongoDB 8.0.23', async () => {
+  assert.deepEqual(await call(run, 'function () { return [, , 5]; }'), [5]);
+  assert.deepEqual(await call(run, 'function () { return { counts: [, , 5, ,] }; }'), { counts: [undefined, undefined, 5, undefined] });
+});
+
 test('a returned match has its index, input and groups as elements, as on MongoDB 8.0.23', async () => {
   assert.deepEqual(await call(run, 'function () { return "xab".match(/a(b)/); }'), ['ab', 'b', 1, 'xab', undefined]);
 });

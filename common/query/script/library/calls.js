@@ -50,11 +50,10 @@
     return (compiled[text] = ofText(text));
   };
 
-  /** Calls a function. As on MongoDB, the named properties of a returned array become elements, but those of a nested array do not. */
-  function resultOf(f, args) {
-    var value = f.apply({}, args);
-    return internal.isArray(value) ? valuesOf(value) : value;
-  }
+  /** As on MongoDB, a returned array loses its holes, and its named properties become elements. Neither applies to a nested array. */
+  function returned(value) { return internal.isArray(value) ? valuesOf(value) : value; }
+
+  function resultOf(f, args) { return returned(f.apply({}, args)); }
 
   var uses = [
     function call(f, _subject, args) { return resultOf(f, args); },
@@ -70,7 +69,7 @@
       return emitted;
     },
     function fold(f, first, calls) {
-      return calls.reduce(function (state, args) { return f.apply({}, [state].concat(args)); }, first);
+      return returned(calls.reduce(function (state, args) { return f.apply({}, [state].concat(args)); }, first));
     },
     function each(f, _subject, calls) {
       var results = [], bytes = 0, end = now() + EACH_MS;
