@@ -31,6 +31,7 @@ bool secret_name_occurs(const void *bytes, size_t len) {
 const char *secret_value_in(const char *message) {
   const char *end = message + strlen(message);
   for (const char *at = strchrnul(message, '{'); (at = after_name(at, end));) {
+    if (*at == '.') at += strcspn(at, ": "); // the rest of a path such as password.hash
     at += strspn(at, "\\\" ");
     if (*at == ':') return at + 1 + strspn(at + 1, " ");
   }

@@ -39,12 +39,19 @@ static bool is_script_with_secret(const bson_iter_t *field) {
   return secret_name_occurs(source, len);
 }
 
-// Returns true for the arguments of an expression such as {$eq: ["$password", "x"]}.
+// Returns true for a nested expression or its arguments. Other documents, such as statements, are examined on their own.
+static bool is_operator(const bson_iter_t *it) {
+  const bson_t *inner = ITER_DOC(it);
+  return !bson_empty(inner) && (*bson_iter_key(it) == '$' || *doc_first_key(inner) == '$');
+}
+
+// Returns true for the arguments of an expression such as {$eq: [{$toLower: "$password"}, "x"]}.
 static bool has_secret_path(const bson_t *array) {
   for (bson_iter_t it = doc_iter(array); bson_iter_next(&it);) {
     uint32_t len = 0;
     const char *text = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, &len) : "";
-    if (*text == '$' && secret_name_occurs(text, len)) return true;
+    if ((*text == '$' && secret_name_occurs(text, len)) || (is_operator(&it) && has_secret_path(ITER_DOC(&it))))
+      return true;
   }
   return false;
 }
@@ -62,13 +69,20 @@ static void append_arguments(bson_t *to, const bson_t *array) {
   }
 }
 
+static bool is_secret_path(const char *path) {
+  for (size_t len;; path += len + 1) {
+    len = strcspn(path, ".");
+    if (secret_name_is(path, len)) return true;
+    if (!path[len]) return false;
+  }
+}
+
 static bool is_secret(const bson_iter_t *field, bool carried) {
-  const char *name = bson_iter_key(field), *dot = strrchr(name, '.');
+  const char *name = bson_iter_key(field);
   const char *text = BSON_ITER_HOLDS_UTF8(field) ? bson_iter_utf8(field, NULL) : "";
   if (!strncmp(text, "mongodb", 7) && strstr(text, "://") && strchr(text, '@')) return true;
-  const char *last = dot ? dot + 1 : name;
   if (is_script_with_secret(field)) return true;
-  if (!carried) return secret_name_is(last, strlen(last)) || (*text && strstr(name, "Password"));
+  if (!carried) return is_secret_path(name) || (*text && strstr(name, "Password"));
   if (is_among(name, carriers)) return BSON_ITER_HOLDS_DOCUMENT(field) || BSON_ITER_HOLDS_ARRAY(field);
   return !is_among(name, harmless) && !known_field_is_generic(name);
 }
@@ -112,10 +126,9 @@ static bool request_may_name_secret(const struct request *r) {
 
 const char *secrets_mask_error(const struct request *r, int32_t code, const char *message) {
   const char *value = secret_value_in(message);
-  if (value) return arena_printf(r->op->arena, "%.*s" SECRET_MASK, (int)(value - message), message);
-  // A duplicate key's message names its fields, and these failures of the cluster quote no document.
+  // A duplicate key's message names each field before its value, and these failures of the cluster quote no document.
   if (code == ERR_DuplicateKey || error_is_retriable(code) || error_is_stale(code) || error_is_interruption(code))
-    return message;
+    return value ? arena_printf(r->op->arena, "%.*s" SECRET_MASK, (int)(value - message), message) : message;
   // A failed conversion quotes a value without its field, which may be named only in a view or a validator.
-  return code == ERR_ConversionFailure || request_may_name_secret(r) ? SECRET_MASK : message;
+  return value || code == ERR_ConversionFailure || request_may_name_secret(r) ? SECRET_MASK : message;
 }

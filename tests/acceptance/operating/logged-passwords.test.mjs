@@ -27,10 +27,13 @@ test('errors and expressions that quote a password do not reach the logs', quick
     () => users.aggregate([{ $set: { n: { $toInt: '$password' } } }]).toArray(),
     () => users.updateMany({}, [{ $set: { n: { $dateToString: { date: new Date(), timezone: '$password' } } } }]),
     () => users.updateOne({ _id: 1 }, { $set: { 'password.old': 1 } }),
+    () => users.aggregate([{ $replaceWith: '$password' }]).toArray(),
     () => db.collection('numbers').find().toArray(),
   ]) await assert.rejects(request(), { message: new RegExp(secret) }, String(request));
-  for (const filter of [{ $expr: { $eq: ['$password', secret] } }, { $where: `this.password == '${secret}'` }])
+  for (const filter of [{ $expr: { $eq: ['$password', secret] } }, { $expr: { $eq: [{ $toLower: '$password' }, secret] } },
+    { $where: `this.password == '${secret}'` }])
     assert.equal((await users.find(filter).toArray()).length, 2);
+  await users.findOne({ 'password.hash': secret });
   await assert.rejects(users.insertOne({ email: 'a', password: secret }));
   await assert.rejects(users.findOne({ email: { $nonsense: 1 } }));
 
