@@ -113,6 +113,7 @@ static const char *way_to_decline(struct arena *a, enum entry_point entry, const
   if (container && !strcmp(container, "compose")) return arena_printf(a, "run '%s docker compose up -d'", emptied);
   switch (entry) {
   case ENTRY_DEMO: return arena_printf(a, "run '%s shardlet demo'", emptied);
+  case ENTRY_REHEARSAL: return arena_printf(a, "put '%s' before the command", emptied);
   case ENTRY_MAKE: return arena_printf(a, "run '%s make run'", emptied);
   case ENTRY_PACKAGE: return "pass { auth: false }";
   case ENTRY_DAEMON: return "add --noauth";
@@ -124,6 +125,7 @@ static const char *advice_to_protect(struct arena *a, enum entry_point entry, co
                                      const struct demand *d) {
   const char *step = way_to_protect(entry, container);
   if (entry == ENTRY_DEMO) return "The demo cannot require a login.";
+  if (entry == ENTRY_REHEARSAL) return "The rehearsal's cluster cannot require a login.";
   if (entry == ENTRY_DAEMON && !container)
     return "To require a login, add --auth or --keyFile, and create the user yourself.";
   if (step && !d->is_only_bitnami) return arena_printf(a, "To create that user and require a login, %s.", step);

@@ -12,6 +12,7 @@
 enum entry_point {
   ENTRY_LAUNCHER, // shardlet up and shardlet test
   ENTRY_DEMO,
+  ENTRY_REHEARSAL, // shardlet plan --try
   ENTRY_MAKE,
   ENTRY_PACKAGE,
   ENTRY_DAEMON,

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
-import { expectExit, program, read, start, temporary, work, write } from '../../support/program.mjs';
+import { expectExit, program, read, shardlet, start, temporary, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, expectFailure, fixture, plan } from './plan.mjs';
 
@@ -16,6 +16,12 @@ writeCollection(path.join(work, 'dump'), 'shop', 'orders', orders, [{ key: { at:
 write('mongod.log', orders.slice(0, 200).map(({ user }, i) =>
   (i % 4 ? findLine('shop.orders', { user }) : logLine('shop.orders', { q: {}, limit: 0 }, { type: 'remove' }))).join(''));
 const words = ['--dump=dump', '--queries=mongod.log', '--shards=2', '--chunkSize=1', '--try'];
+
+test('a rehearsal does not start an open cluster if a root password is set', async () => {
+  const { code, stderr } = await shardlet(['plan', ...words], { MONGO_INITDB_ROOT_USERNAME: 'ann', MONGO_INITDB_ROOT_PASSWORD: 'secret' });
+  assert.match(stderr, /cannot require a login/);
+  assert.equal(code, 2);
+});
 
 test('a large dump is sampled, and the chunk size is scaled', quickToo(), async () => {
   const { rehearsal } = await plan(...words, '--trySize=1', '--growth=4', '--shardKey=shop.orders={user: 1}', '--report=plan.html', '--report=plan.md');

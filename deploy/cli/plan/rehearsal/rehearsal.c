@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/security/root_variables.h"
 #include "deploy/cli/plan/rehearsal/balance.h"
 #include "deploy/cli/plan/rehearsal/load.h"
 #include "deploy/cli/plan/rehearsal/spool.h"
@@ -152,6 +153,8 @@ static const char *router_of(const struct test_cluster *c) {
 
 static int start_cluster(struct arena *a, struct rehearsal *r) {
   r->cluster = (struct test_cluster){.arena = a, .options = cluster_options(a, r->shards), .run = "rehearsal"};
+  struct error err;
+  if (!root_variables_check(a, r->cluster.options, ENTRY_REHEARSAL, false, &err)) return print_error(&err);
   (void)fflush(NULL); // the launcher is a fork, which would write the buffered bytes again
   int code = test_cluster_start(&r->cluster);
   r->is_running = code == 0;
