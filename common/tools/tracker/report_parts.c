@@ -45,7 +45,6 @@ void tracker_export(struct tracker *t, bool clear, bson_t *out) {
   records_free(t->records);
   t->records = records_new();
   t->clears++;
-  t->has_recorded = t->settings.record;
 }
 
 // The list is limited, because a daemon in a crash loop leaves one entry for each start.

@@ -54,7 +54,7 @@ struct tracker {
 
   struct records *records; // records.h; shardletReport replaces it when it clears the records
   int64_t clears;          // the number of those replacements
-  bool has_recorded;       // recording has been on since the last of them
+  bool has_recorded;       // recording has been on at some time, even before the last of them
   struct buf shape;        // scratch space, valid until the next yield
   struct {
     uint8_t session[16];

@@ -123,7 +123,8 @@ static const char *missing_text(const struct report *r) {
   const char *text = "Incomplete report:", *reason;
   for (struct array_reader all = array_at(r->source, "missing"); array_next_str(&all, &reason);)
     text = arena_printf(r->arena, "%s %s", text, reason);
-  return report_lacks_records(r->source) ? text : NULL;
+  if (!report_lacks_records(r->source)) return NULL;
+  return arena_printf(r->arena, "%s On a running cluster, 'shardlet report --clear' begins a new report.", text);
 }
 
 void read_omissions(struct report *r) {
