@@ -73,13 +73,12 @@ static bool is_own(const struct yaml_comment *c) {
   return c->is_alone && len >= strlen(own_mark) && !strcmp(c->text + len - strlen(own_mark), own_mark);
 }
 
-// A comment on a line of its own belongs to the next rule, and any other comment to the rule that precedes it.
+// A comment belongs to the last rule that begins on or before its line, as yaml_comments.h defines that.
 static void collect_comments(const struct yaml_text *y, struct existing *e) {
   size_t next = 0;
   for (const struct yaml_comment *c = yaml_comments_find(y, e->text, e->rules_start, e->rules_end); c->text; c++) {
     while (next < e->rules.n && e->rules.all[next].line <= c->line) next++;
-    size_t owner = c->is_alone && next < e->rules.n ? next + 1 : next; // counting from 1
-    struct rule_comments *comments = comments_of(y->arena, e, owner ? e->rules.all[owner - 1].pattern : "");
+    struct rule_comments *comments = comments_of(y->arena, e, next ? e->rules.all[next - 1].pattern : "");
     if (!c->is_alone)
       buf_printf(&comments->beside, "  %s", c->text);
     else if (!is_own(c))

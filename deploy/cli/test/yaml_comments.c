@@ -23,9 +23,9 @@ const struct yaml_comment *yaml_comments_find(const struct yaml_text *y, const c
   for (const char *c = text + mark_len; c < text + end; c++) {
     if (*c == '#' && !is_in_scalar(y, &next, at)) {
       size_t len = strcspn(c, "\r\n");
+      size_t line = is_alone && next < y->document->nodes.top ? next->start_mark.line : at.line;
       if (c >= text + start)
-        ARENA_PUSH(y->arena, comments, n, cap,
-                   (struct yaml_comment){arena_strndup(y->arena, c, len), at.line, is_alone});
+        ARENA_PUSH(y->arena, comments, n, cap, (struct yaml_comment){arena_strndup(y->arena, c, len), line, is_alone});
       c += len - 1;
     } else if (*c == '\n') {
       at = (yaml_mark_t){.line = at.line + 1};

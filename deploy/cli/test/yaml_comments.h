@@ -6,7 +6,7 @@
 
 struct yaml_comment {
   const char *text; // from the # to the end of the line
-  size_t line;      // counting from 0
+  size_t line;      // that of the next scalar if the comment is alone, and otherwise its own; counting from 0
   bool is_alone;    // nothing else is on its line
 };
 

@@ -308,7 +308,8 @@ static void saving_keys_keeps_the_comments_of_the_user(void **state) {
        "shardKeys:  # header\n|\"a.c\": {\"k\": 1}  # beside c\n  # above z\n  \"a.z\": {\"k\": 1}  # beside z\n  # "
        "last\n"},
       {"\ufeffshardKeys: {\"a.\u00e9\u00e9 #x\": false} # one\r\n", "#x\": false  # one\n"},
-      {"shardKeys:\n  - a.x={k:1} # x\n\t# y\n  - a.y:\n      k: 1 # first\n      # second\n      m: 1\n",
+      {"shardKeys:\n  - a.x={k:1} # x\n\t# y\n  - a.y:\n      k: 1 # first\n      # second\n      m: 1\n  - a.z: "
+       "false\n",
        "\"a.x\": {\"k\": 1}  # x\n  # y\n  # second\n  \"a.y\": {\"k\": 1, \"m\": 1}  # first\n"},
       {"shardKeys:\n  # none yet\n  {}\n", "shardKeys:\n  # none yet\n"},
   };
