@@ -35,7 +35,7 @@ static bool append_own_chunk(void *ctx, const struct chunk *c) {
   const bson_t *min, *max;
   if (strcmp(c->shard, x->shard) != 0) return true;
   chunk_docs(x->map, x->a, c, &min, &max);
-  BCON_APPEND(x->out->bson, bson_array_next_key(x->out), "[", BCON_DOCUMENT(min), BCON_DOCUMENT(max), "]");
+  BCON_APPEND(x->out->bson, BCON_UTF8(bson_array_next_key(x->out)), "[", BCON_DOCUMENT(min), BCON_DOCUMENT(max), "]");
   return true;
 }
 

@@ -24,7 +24,7 @@ static bool follows(const struct repl *r, uint64_t leader, uint64_t term) {
 }
 
 static void record_duration(struct repl *r, const char *kind, const char *host, const char *field, uint64_t ms) {
-  bson_t *fields = BCON_NEW(field, BCON_INT64((int64_t)ms));
+  bson_t *fields = BCON_NEW(BCON_UTF8(field), BCON_INT64((int64_t)ms));
   repl_history_add(r, &(struct consensus_note){kind, host, .fields = fields});
   bson_destroy(fields);
 }

@@ -186,7 +186,7 @@ static void append_terms(const struct repl *r, bson_t *state) {
   struct bson_array list = BSON_ARRAY_BEGIN(state, "terms");
   for (size_t i = 0; i < n; i++) {
     const char *key = bson_array_next_key(&list);
-    BCON_APPEND(list.bson, key, "[", NUMBER(runs[i].first), NUMBER(runs[i].term), "]");
+    BCON_APPEND(list.bson, BCON_UTF8(key), "[", NUMBER(runs[i].first), NUMBER(runs[i].term), "]");
   }
   bson_array_end(state, &list);
 }

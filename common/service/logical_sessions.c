@@ -196,7 +196,8 @@ static void add_upsert(const struct writer *w, struct bson_array *statements, co
     arena_reset(w->op->arena);
     struct bson_array statements = {.bson = arena_bson(w->op->arena)};
     while (i < d->n && statements.n < RECORDS_A_COMMAND) add(w, &statements, d->ids[i++]);
-    if (statements.n && !run(w, BCON_NEW(command, SESSIONS_COLLECTION, list, BCON_ARRAY(statements.bson)), err))
+    if (statements.n &&
+        !run(w, BCON_NEW(BCON_UTF8(command), SESSIONS_COLLECTION, BCON_UTF8(list), BCON_ARRAY(statements.bson)), err))
       return false;
   }
   return true;

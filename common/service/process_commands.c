@@ -197,7 +197,7 @@ void command_line_append(const struct options *o, const char *role, bson_t *repl
   bson_array_end(reply, &argv);
   bson_t *parsed = DOC_BEGIN(reply, "parsed");
   options_describe(o, parsed);
-  if (role && !doc_has(parsed, "sharding")) BCON_APPEND(parsed, "sharding", "{", "clusterRole", role, "}");
+  if (role && !doc_has(parsed, "sharding")) BCON_APPEND(parsed, "sharding", "{", "clusterRole", BCON_UTF8(role), "}");
   bson_append_document_end(reply, parsed);
   free(word);
   if (f) (void)fclose(f);

@@ -216,7 +216,7 @@ bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, str
 const bson_t *initial_chunks_array(struct arena *a, const struct initial_chunk *chunks, size_t n) {
   bson_t *array = arena_bson(a);
   for (size_t i = 0; i < n; i++) {
-    BCON_APPEND(array, arena_printf(a, "%zu", i), "{", "min", BCON_DOCUMENT(chunks[i].min), "max",
+    BCON_APPEND(array, BCON_UTF8(arena_printf(a, "%zu", i)), "{", "min", BCON_DOCUMENT(chunks[i].min), "max",
                 BCON_DOCUMENT(chunks[i].max), "shard", BCON_UTF8(chunks[i].shard), "}");
   }
   return array;

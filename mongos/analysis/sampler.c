@@ -107,8 +107,8 @@ static void take_statements(struct sampler *s, struct sampled *c, const struct r
   bson_t statement;
   if (!request_documents(r, list, &all, &ignored)) return;
   while (c->credit >= 1 && documents_next(&all, &statement)) {
-    bson_t *cmd =
-        ARENA_BCON(r->op->arena, r->command->name, BCON_UTF8(r->coll), list, "[", BCON_DOCUMENT(&statement), "]");
+    bson_t *cmd = ARENA_BCON(r->op->arena, BCON_UTF8(r->command->name), BCON_UTF8(r->coll), BCON_UTF8(list), "[",
+                             BCON_DOCUMENT(&statement), "]");
     s->writes += add(s, c, r, cmd);
   }
 }
@@ -154,8 +154,8 @@ bool sampler_flush(struct operation *op, struct sampler *s, struct error *err) {
 // Deletes the matching documents of a config collection. Destroys `filter`, which must come from BCON_NEW().
 [[nodiscard]] static bool delete_all(struct operation *op, struct sampler *s, const char *collection, bson_t *filter,
                                      struct error *err) {
-  bson_t *body =
-      BCON_NEW("delete", collection, "deletes", "[", "{", "q", BCON_DOCUMENT(filter), "limit", BCON_INT32(0), "}", "]");
+  bson_t *body = BCON_NEW("delete", BCON_UTF8(collection), "deletes", "[", "{", "q", BCON_DOCUMENT(filter), "limit",
+                          BCON_INT32(0), "}", "]");
   bson_destroy(filter);
   return own_command(op, s->rt, "config", body, err) != NULL;
 }

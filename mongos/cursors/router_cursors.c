@@ -257,10 +257,10 @@ static bool append_idle(void *listing, const void *key, size_t len, void *cursor
   struct bson_array *l = listing;
   const struct router_cursor *c = cursor;
   if (c->op != NULL) return true;
-  BCON_APPEND(l->bson, bson_array_next_key(l), "{", "type", "idleCursor", "host", BCON_UTF8(c->rt->host_port), "ns",
-              BCON_UTF8(c->ns), "cursor", "{", "cursorId", BCON_INT64(c->id), "lastAccessDate",
-              BCON_DATE_TIME(clock_wall_ms() - (clock_mono_ms() - c->last_used_ms)), "noCursorTimeout",
-              BCON_BOOL(c->no_timeout), "awaitData", BCON_BOOL(c->awaits), "}", "}");
+  BCON_APPEND(l->bson, BCON_UTF8(bson_array_next_key(l)), "{", "type", "idleCursor", "host",
+              BCON_UTF8(c->rt->host_port), "ns", BCON_UTF8(c->ns), "cursor", "{", "cursorId", BCON_INT64(c->id),
+              "lastAccessDate", BCON_DATE_TIME(clock_wall_ms() - (clock_mono_ms() - c->last_used_ms)),
+              "noCursorTimeout", BCON_BOOL(c->no_timeout), "awaitData", BCON_BOOL(c->awaits), "}", "}");
   return true;
 }
 

@@ -24,7 +24,8 @@ static bool add_chunk(void *ctx, const struct chunk *c) {
     return false;
   }
   chunk_docs(l->map, l->arena, c, &min, &max);
-  BCON_APPEND(l->array.bson, bson_array_next_key(&l->array), "[", BCON_DOCUMENT(min), BCON_DOCUMENT(max), "]");
+  BCON_APPEND(l->array.bson, BCON_UTF8(bson_array_next_key(&l->array)), "[", BCON_DOCUMENT(min), BCON_DOCUMENT(max),
+              "]");
   return true;
 }
 

@@ -51,8 +51,8 @@ static void add_cached(struct routing *routing, struct entry *e) {
 // Adds the move that gives all keys to `shard`, for a collection whose first chunks were placed on several shards.
 static void add_origin(struct arena *a, const struct shard_key *key, const char *shard, bson_t *moves) {
   struct bson_array list = bson_array_resume(moves);
-  BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "min", BCON_DOCUMENT(shard_key_global_min(key, a)), "max",
-              BCON_DOCUMENT(shard_key_global_max(key, a)), "from", BCON_UTF8(shard), "}");
+  BCON_APPEND(list.bson, BCON_UTF8(bson_array_next_key(&list)), "{", "min", BCON_DOCUMENT(shard_key_global_min(key, a)),
+              "max", BCON_DOCUMENT(shard_key_global_max(key, a)), "from", BCON_UTF8(shard), "}");
 }
 
 [[nodiscard]] static bool build(struct entry *e, const struct routing *routing, const bson_t *reply,

@@ -22,7 +22,7 @@ static uint64_t document_hash(const bson_t *doc) {
 }
 
 void checksum_append(bson_t *to, const char *field, struct checksum c) {
-  BCON_APPEND(to, field, "{", "documents", BCON_INT64(c.documents), "sum", BCON_INT64((int64_t)c.sum), "}");
+  BCON_APPEND(to, BCON_UTF8(field), "{", "documents", BCON_INT64(c.documents), "sum", BCON_INT64((int64_t)c.sum), "}");
 }
 
 bool checksum_read(const bson_t *from, const char *field, struct checksum *out) {

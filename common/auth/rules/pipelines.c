@@ -76,7 +76,8 @@ static bool narrow(struct check *c, const bson_t *filter) {
   for (bson_iter_t it = doc_iter(&stages); bson_iter_next(&it);) {
     bson_array_add_iter(&narrowed, &it);
     if (narrowed.n == 1)
-      BCON_APPEND(narrowed.bson, bson_array_next_key(&narrowed), "{", "$match", BCON_DOCUMENT((bson_t *)filter), "}");
+      BCON_APPEND(narrowed.bson, BCON_UTF8(bson_array_next_key(&narrowed)), "{", "$match",
+                  BCON_DOCUMENT((bson_t *)filter), "}");
   }
   replace_field(c, "pipeline", value_array(narrowed.bson));
   return true;

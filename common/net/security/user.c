@@ -43,7 +43,7 @@ const struct user_name *operation_user(const struct operation *op) {
 }
 
 void user_name_append(bson_t *doc, const char *field, const struct user_name *name) {
-  BCON_APPEND(doc, field, "{", "user", BCON_UTF8(name->user), "db", BCON_UTF8(name->db), "}");
+  BCON_APPEND(doc, BCON_UTF8(field), "{", "user", BCON_UTF8(name->user), "db", BCON_UTF8(name->db), "}");
 }
 
 void user_name_append_list(bson_t *doc, const char *field, const struct user_name *name) {

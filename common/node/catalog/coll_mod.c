@@ -205,7 +205,7 @@ static void add_violation(struct duplicates *d, struct key key, const bson_t *fi
 static const bson_t *list_violations(const struct duplicates *d) {
   struct bson_array list = {.bson = arena_bson(d->arena)};
   for (uint32_t i = 0; i < d->n; i++)
-    BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "ids", BCON_ARRAY(d->groups[i].bson), "}");
+    BCON_APPEND(list.bson, BCON_UTF8(bson_array_next_key(&list)), "{", "ids", BCON_ARRAY(d->groups[i].bson), "}");
   return list.bson;
 }
 

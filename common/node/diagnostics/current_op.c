@@ -38,9 +38,9 @@ static void append_cursor(struct listing *l, const struct cursor *c) {
 // Appends a row for the fsync lock. It has the name of MongoDB's thread, because scripts look for that name through a
 // router.
 static void append_fsync_lock(struct listing *l) {
-  BCON_APPEND(l->array.bson, bson_array_next_key(&l->array), "{", "type", "op", "host", BCON_UTF8(l->node->host_port),
-              "desc", "fsyncLockWorker", "active", BCON_BOOL(true), "op", "none", "lockCount",
-              BCON_INT64(l->node->own->fsync_locks), "}");
+  BCON_APPEND(l->array.bson, BCON_UTF8(bson_array_next_key(&l->array)), "{", "type", "op", "host",
+              BCON_UTF8(l->node->host_port), "desc", "fsyncLockWorker", "active", BCON_BOOL(true), "op", "none",
+              "lockCount", BCON_INT64(l->node->own->fsync_locks), "}");
 }
 
 [[nodiscard]] static bool append_rows(struct request *r, const struct current_ops_wanted *w, bson_t *array,

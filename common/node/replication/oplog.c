@@ -185,7 +185,7 @@ static void add_conversion(struct conversion *x, const struct change *change, co
 static void add_note(struct conversion *x, const struct change *change, const char *what, const char *ns,
                      const bson_t *description) {
   bson_t o2, *doc = begin(x, "n", ns, change->uuid);
-  BCON_APPEND(doc, "o", "{", "msg", "{", what, BCON_UTF8(ns), "}", "}");
+  BCON_APPEND(doc, "o", "{", "msg", "{", BCON_UTF8(what), BCON_UTF8(ns), "}", "}");
   BSON_APPEND_DOCUMENT_BEGIN(doc, "o2", &o2);
   BSON_APPEND_UTF8(&o2, what, ns);
   bson_concat(&o2, description);

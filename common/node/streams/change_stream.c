@@ -137,7 +137,7 @@ bool change_stream_explain(struct request *r, const char *ns, const bson_t *stag
               "direction", "forward", "}", "rejectedPlans", "[", "]", "}");
   if (!set_up(s, stream_explained(r, r->body), a, ns, stages, err)) return false;
   if (execute && !append_execution(r->op, s, cursor, err)) return false;
-  BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "$cursor", BCON_DOCUMENT(cursor), "}");
+  BCON_APPEND(list.bson, BCON_UTF8(bson_array_next_key(&list)), "{", "$cursor", BCON_DOCUMENT(cursor), "}");
   for (bson_iter_t it = doc_iter(stages); bson_iter_next(&it);) bson_array_add_iter(&list, &it);
   return BSON_APPEND_ARRAY(reply, "stages", list.bson);
 }

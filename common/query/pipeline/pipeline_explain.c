@@ -22,10 +22,10 @@ void stage_describe_spec(const char *name, const bson_value_t *spec, bson_t *out
   if (!strcmp(name, "$skip") || !strcmp(name, "$limit")) {
     BSON_APPEND_INT64(out, name, value_i64(spec));
   } else if (!strcmp(name, "$unwind") && spec->value_type == BSON_TYPE_UTF8) {
-    BCON_APPEND(out, name, "{", "path", BCON_UTF8(spec->value.v_utf8.str), "}");
+    BCON_APPEND(out, BCON_UTF8(name), "{", "path", BCON_UTF8(spec->value.v_utf8.str), "}");
   } else if (!strcmp(name, "$sample") && spec->value_type == BSON_TYPE_DOCUMENT) {
     const bson_t *options = VALUE_DOC(spec);
-    BCON_APPEND(out, name, "{", "size", BCON_INT64(doc_i64(options, "size", 0)), "}");
+    BCON_APPEND(out, BCON_UTF8(name), "{", "size", BCON_INT64(doc_i64(options, "size", 0)), "}");
   } else {
     doc_append_value(out, name, spec);
   }

@@ -242,7 +242,7 @@ void notes_stepped(struct consensus *c, const struct step_origin *before, const 
     note_step_down(c, before, e, m);
   else if (m && c->raft.state == RAFT_FOLLOWER && consensus_term(c) > before->term)
     emit(c, (struct consensus_note){"new_term", m->server_address},
-         BCON_NEW("oldTerm", NUMBER(before->term), "by", carrier_of_term(m)));
+         BCON_NEW("oldTerm", NUMBER(before->term), "by", BCON_UTF8(carrier_of_term(m))));
   if (m) note_message(c, before, m, u);
   if (leads && !led) note_victory(c);
   if (leads && before->transferee && !consensus_transferring(c))

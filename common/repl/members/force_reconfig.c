@@ -51,7 +51,7 @@ struct survivor {
 // --- the logs of the survivors ---
 
 static void append_position(bson_t *to, const char *name, uint64_t index, uint64_t term) {
-  BCON_APPEND(to, name, "{", "index", BCON_INT64((int64_t)index), "term", BCON_INT64((int64_t)term), "}");
+  BCON_APPEND(to, BCON_UTF8(name), "{", "index", BCON_INT64((int64_t)index), "term", BCON_INT64((int64_t)term), "}");
 }
 
 static struct position take_position(const bson_t *from, const char *name) {

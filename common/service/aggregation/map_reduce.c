@@ -92,7 +92,8 @@ static void add(struct bson_array *stages, bson_t *stage) {
 
 static void add_given(struct job *j, const char *field, const char *stage) {
   bson_iter_t it;
-  if (doc_get(j->command, field, &it) && !BSON_ITER_HOLDS_NULL(&it)) add(&j->stages, BCON_NEW(stage, BCON_ITER(&it)));
+  if (doc_get(j->command, field, &it) && !BSON_ITER_HOLDS_NULL(&it))
+    add(&j->stages, BCON_NEW(BCON_UTF8(stage), BCON_ITER(&it)));
 }
 
 static void add_finalize(const struct job *j, struct bson_array *stages) {

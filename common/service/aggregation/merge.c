@@ -165,7 +165,7 @@ static bool has_unique_index(const struct merge *m, const struct target_state *t
   } else if (w->matched == MATCHED_REPLACE) {
     BSON_APPEND_DOCUMENT(statement, "u", doc);
   } else {
-    BCON_APPEND(statement, "u", "{", operators[w->matched], BCON_DOCUMENT((bson_t *)doc), "}");
+    BCON_APPEND(statement, "u", "{", BCON_UTF8(operators[w->matched]), BCON_DOCUMENT((bson_t *)doc), "}");
   }
   if (w->missing == MISSING_INSERT) BSON_APPEND_BOOL(statement, "upsert", true);
   bson_array_add(list, statement);

@@ -235,7 +235,7 @@ void profile_append_status(const struct profile *p, bson_t *reply) {
   bson_append_document_end(reply, &doc);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "opLatencies", &doc);
   for (int i = 0; i < COMMAND_FAMILIES; i++) {
-    BCON_APPEND(&doc, names[i], "{", "latency", BCON_INT64(p->families[i].micros), "ops",
+    BCON_APPEND(&doc, BCON_UTF8(names[i]), "{", "latency", BCON_INT64(p->families[i].micros), "ops",
                 BCON_INT64(p->families[i].ops), "}");
   }
   bson_append_document_end(reply, &doc);

@@ -301,8 +301,8 @@ static void append_metrics(const struct shape_entry *e, bool examines, bson_t *r
     char text[48];
     (void)snprintf(text, sizeof text, "%.30Lg", s->squares);
     (void)bson_decimal128_from_string(text, &squares);
-    BCON_APPEND(doc, names[i], "{", "sum", BCON_INT64(s->sum), "max", BCON_INT64(s->max), "min", BCON_INT64(s->min),
-                "sumOfSquares", BCON_DECIMAL128(&squares), "}");
+    BCON_APPEND(doc, BCON_UTF8(names[i]), "{", "sum", BCON_INT64(s->sum), "max", BCON_INT64(s->max), "min",
+                BCON_INT64(s->min), "sumOfSquares", BCON_DECIMAL128(&squares), "}");
   }
   if (examines)
     BCON_APPEND(doc, "hasSortStage", "{", "true", BCON_INT64(e->sorted), "false", BCON_INT64(e->count - e->sorted),

@@ -220,8 +220,8 @@ bool bulk_explain(struct request *r, const bson_t *explained,
   if (b.n != 1) return error_set(err, ERR_InvalidLength, "explained bulkWrite must be of size 1");
   const char *ns = b.ns[b.ops->ns];
   bson_t *command = arena_bson(a), *body = arena_bson(a);
-  BCON_APPEND(command, write_command_name(b.ops->kind), BCON_UTF8(strchr(ns, '.') + 1),
-              write_statements_field(b.ops->kind), "[", BCON_DOCUMENT((bson_t *)b.ops->as_sent), "]");
+  BCON_APPEND(command, BCON_UTF8(write_command_name(b.ops->kind)), BCON_UTF8(strchr(ns, '.') + 1),
+              BCON_UTF8(write_statements_field(b.ops->kind)), "[", BCON_DOCUMENT((bson_t *)b.ops->as_sent), "]");
   bson_concat(command, b.ns_options[b.ops->ns]);
   doc_append_field(command, NULL, explained, "let");
   BSON_APPEND_DOCUMENT(body, "explain", command);

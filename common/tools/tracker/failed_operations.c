@@ -112,7 +112,7 @@ static void note_activity(struct failed_operations *f, const struct request *r) 
 
 static bson_t *entry_for(const struct request *r, const char *type, const struct candidate *c) {
   bson_t *entry = arena_bson(r->op->arena), frame;
-  BCON_APPEND(entry, type, BCON_UTF8(hexadecimal(r, c->token)), "ns", BCON_UTF8(c->ns), "command",
+  BCON_APPEND(entry, BCON_UTF8(type), BCON_UTF8(hexadecimal(r, c->token)), "ns", BCON_UTF8(c->ns), "command",
               BCON_UTF8(c->command), "method", BCON_UTF8(c->method), "spare", BCON_UTF8(hexadecimal(r, c->spare)));
   if (c->library) BSON_APPEND_UTF8(entry, "library", c->library);
   if (c->test.file) BSON_APPEND_UTF8(entry, "test", arena_printf(r->op->arena, "%s:%d", c->test.file, c->test.line));

@@ -34,7 +34,8 @@ static bool has_id(const bson_t *config, int64_t id) {
   struct bson_array list = BSON_ARRAY_BEGIN(&next, "members");
   (void)bson_concat(list.bson, &old);
   list.n = bson_count_keys(&old);
-  BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "_id", BCON_INT32(id), "host", BCON_UTF8(m->host), "}");
+  BCON_APPEND(list.bson, BCON_UTF8(bson_array_next_key(&list)), "{", "_id", BCON_INT32(id), "host", BCON_UTF8(m->host),
+              "}");
   bson_array_end(&next, &list);
   bson_append_document_end(command, &next);
   return member_call(op, primary, "admin", command, CALL_MS, NULL, err);

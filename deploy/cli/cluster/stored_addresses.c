@@ -25,7 +25,7 @@ static bool stores_current(struct operation *op, struct set *store, const char *
                            const char *field, const struct set *set) {
   bson_t *find = arena_bson(op->arena), row;
   bool any = false;
-  BCON_APPEND(find, "find", BCON_UTF8(collection), "filter", "{", field,
+  BCON_APPEND(find, "find", BCON_UTF8(collection), "filter", "{", BCON_UTF8(field),
               BCON_REGEX(arena_printf(op->arena, "^%s/", set->name), ""), "}", "$readPreference", "{", "mode",
               "secondaryPreferred", "}");
   for (struct member *m = NULL; (m = fleet_next(store->fleet, m, store));) {
@@ -79,8 +79,8 @@ bool stored_update_identity(struct operation *op, struct set *shard, struct erro
   const struct set *config = shard->fleet->sets;
   bson_t *update =
       ARENA_BCON(op->arena, "update", "system.version", "updates", "[", "{", "q", "{", "_id", "shardIdentity", "}", "u",
-                 "{", "$set", "{", field, BCON_UTF8(membership_address(op->arena, config)), "}", "}", "}", "]",
-                 "writeConcern", "{", "w", BCON_INT32(1), "}");
+                 "{", "$set", "{", BCON_UTF8(field), BCON_UTF8(membership_address(op->arena, config)), "}", "}", "}",
+                 "]", "writeConcern", "{", "w", BCON_INT32(1), "}");
   struct primary_call call = {.body = update, .timeout_ms = CALL_MS};
   if (primary_call_run(op, shard, &call, err)) return await_applied(op, call.primary, err);
   return stores_current(op, shard, "admin", "system.version", field, config);

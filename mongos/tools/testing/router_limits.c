@@ -176,7 +176,7 @@ static void note_member_command(const struct request *r) {
 static bool is_known_parameter(struct request *r, const char *name, bool to_router) {
   const bson_t *reply;
   struct error ignored;
-  bson_t *body = ARENA_BCON(r->op->arena, "getParameter", BCON_INT32(1), name, BCON_INT32(1));
+  bson_t *body = ARENA_BCON(r->op->arena, "getParameter", BCON_INT32(1), BCON_UTF8(name), BCON_INT32(1));
   if (to_router)
     return dispatch_local(router_of(r)->dispatcher, r->op, "admin", body, arena_bson(r->op->arena), &ignored);
   return config_call(r->op, router_of(r), "admin", body, true, &reply, &ignored);

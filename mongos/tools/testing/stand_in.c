@@ -33,7 +33,7 @@ bool stand_in_describe(struct router *rt, const char *primary_field, bson_t *rep
   struct role role;
   find_role(rt, &role);
   if (role.set == NULL) return false;
-  BCON_APPEND(reply, primary_field, BCON_BOOL(role.host != NULL), "secondary", BCON_BOOL(false));
+  BCON_APPEND(reply, BCON_UTF8(primary_field), BCON_BOOL(role.host != NULL), "secondary", BCON_BOOL(false));
   if (role.host == NULL) return BSON_APPEND_BOOL(reply, "isreplicaset", true);
   BCON_APPEND(reply, "setName", BCON_UTF8(role.set), "setVersion", BCON_INT32(1), "hosts", "[", BCON_UTF8(role.host),
               "]", "primary", BCON_UTF8(role.host), "me", BCON_UTF8(role.host));

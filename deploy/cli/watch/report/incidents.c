@@ -181,13 +181,13 @@ static int compare_examples(const void *left, const void *right) {
 static void append_requests(struct arena *a, struct incident *x, bson_t *to) {
   struct bson_array apps = {.bson = arena_bson(a)}, examples = {.bson = arena_bson(a)};
   for (const struct tally *t = x->tallies; t; t = t->next)
-    BCON_APPEND(apps.bson, bson_array_next_key(&apps), "{", "app", BCON_UTF8(t->app), "waited", BCON_INT64(t->waited),
-                "failed", BCON_INT64(t->failed), "unfinished", BCON_INT64(t->unfinished), "inDoubt",
-                BCON_INT64(t->in_doubt), "longestMs", BCON_INT64(t->longest_ms), "errors", BCON_ARRAY(t->errors.bson),
-                "}");
+    BCON_APPEND(apps.bson, BCON_UTF8(bson_array_next_key(&apps)), "{", "app", BCON_UTF8(t->app), "waited",
+                BCON_INT64(t->waited), "failed", BCON_INT64(t->failed), "unfinished", BCON_INT64(t->unfinished),
+                "inDoubt", BCON_INT64(t->in_doubt), "longestMs", BCON_INT64(t->longest_ms), "errors",
+                BCON_ARRAY(t->errors.bson), "}");
   qsort(x->examples, MAX_EXAMPLES, sizeof *x->examples, compare_examples);
   for (const struct kept_request **e = x->examples; e < x->examples + MAX_EXAMPLES && *e; e++)
-    BCON_APPEND(examples.bson, bson_array_next_key(&examples), "{", "at", BCON_INT64((*e)->start_ms), "text",
+    BCON_APPEND(examples.bson, BCON_UTF8(bson_array_next_key(&examples)), "{", "at", BCON_INT64((*e)->start_ms), "text",
                 BCON_UTF8((*e)->text), "}");
   BCON_APPEND(to, "applications", BCON_ARRAY(apps.bson), "examples", BCON_ARRAY(examples.bson));
 }
@@ -215,7 +215,7 @@ static void append_claims(const struct run_record *r, const struct incident *x, 
     if (begins ? role_of_kind(k->kind) == REACTION
                : k->state == CLAIM_ENDED && has_span(k) && role_of_kind(k->kind) != REACTION)
       add_once(a, &reaction, k->text);
-    BCON_APPEND(events.bson, bson_array_next_key(&events), "{", "at", BCON_INT64(k->when.latest_ms), "kind",
+    BCON_APPEND(events.bson, BCON_UTF8(bson_array_next_key(&events)), "{", "at", BCON_INT64(k->when.latest_ms), "kind",
                 BCON_UTF8(claim_kind_name(k->kind)), "state", BCON_UTF8(states[k->state]), "text",
                 BCON_UTF8(*k->detail ? join_sentences(a, k->text, k->detail) : k->text), "}");
   }
@@ -266,7 +266,7 @@ bson_t *incidents_build(struct run_record *r) {
   bson_array_end(report, &incidents);
   struct bson_array gaps = BSON_ARRAY_BEGIN(report, "gaps");
   for (const struct gap *g = r->gaps; g && g < r->gaps + r->n_gaps; g++)
-    BCON_APPEND(gaps.bson, bson_array_next_key(&gaps), "{", "start", BCON_INT64(g->start_ms), "ms",
+    BCON_APPEND(gaps.bson, BCON_UTF8(bson_array_next_key(&gaps)), "{", "start", BCON_INT64(g->start_ms), "ms",
                 BCON_INT64(g->end_ms - g->start_ms), "text", BCON_UTF8(g->text), "}");
   bson_array_end(report, &gaps);
   return report;

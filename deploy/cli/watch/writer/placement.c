@@ -119,11 +119,11 @@ static int64_t range_max(const struct watch_writer *w, size_t i) {
 
 static void append_bound(bson_t *body, const char *name, int64_t hash) {
   if (hash == INT64_MIN)
-    BCON_APPEND(body, name, "{", "_id", BCON_MINKEY, "}");
+    BCON_APPEND(body, BCON_UTF8(name), "{", "_id", BCON_MINKEY, "}");
   else if (hash == INT64_MAX)
-    BCON_APPEND(body, name, "{", "_id", BCON_MAXKEY, "}");
+    BCON_APPEND(body, BCON_UTF8(name), "{", "_id", BCON_MAXKEY, "}");
   else
-    BCON_APPEND(body, name, "{", "_id", BCON_INT64(hash), "}");
+    BCON_APPEND(body, BCON_UTF8(name), "{", "_id", BCON_INT64(hash), "}");
 }
 
 // Orphans on the donor would keep the range from returning, and with that a later removeShard from completing.
