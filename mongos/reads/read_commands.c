@@ -8,6 +8,7 @@
 #include "common/service/aggregation/map_reduce.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/reads/views.h"
+#include "mongos/routing/placement.h"
 #include "mongos/routing/snapshot.h"
 
 [[nodiscard]] static bool run_get_more(struct request *r, bson_t *reply, struct error *err) {
@@ -76,8 +77,23 @@ static void append_ids(bson_t *reply, const char *name, const int64_t *ids, size
   return map_reduce_explained(router_of(r)->dispatcher, r, err) && views_read(r, run_explain, reply, err);
 }
 
+// The output has no field but _id that could serve as a shard key. A target that cannot be looked up is left to the
+// pipeline, which reports the cause.
+[[nodiscard]] static bool check_map_reduce_target(struct request *r, struct error *err) {
+  bson_t out;
+  struct placement p;
+  struct error ignored;
+  const char *name = doc_doc(r->body, "out", &out) ? doc_str(&out, "merge", doc_str(&out, "reduce", NULL)) : NULL;
+  const char *ns = name ? arena_printf(r->op->arena, "%s.%s", doc_str(&out, "db", r->db), name) : NULL;
+  if (!ns || !placement_get(r->op, router_of(r), ns, false, &p, &ignored) || !placement_sharded(&p)) return true;
+  const bson_t *key = placement_key(&p)->pattern;
+  return (bson_count_keys(key) == 1 && doc_has(key, "_id")) ||
+         error_set(err, MAP_REDUCE_TARGET_KEY,
+                   "mapReduce can write to the sharded collection %s only if its shard key is _id", ns);
+}
+
 [[nodiscard]] static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) {
-  return map_reduce_run(router_of(r)->dispatcher, r, reply, err);
+  return check_map_reduce_target(r, err) && map_reduce_run(router_of(r)->dispatcher, r, reply, err);
 }
 
 [[nodiscard]] static bool run_file_md5(struct request *r, bson_t *reply, struct error *err) {

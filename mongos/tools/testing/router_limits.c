@@ -11,6 +11,7 @@
 #include "common/service/requests/rejection.h"
 #include "common/tools/tracker/attempts.h"
 #include "common/tools/tracker/lost_replies.h"
+#include "common/service/aggregation/map_reduce.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/tools/testing/internal.h"
@@ -56,11 +57,6 @@ static bool merges_by_key(const struct request *r, const bson_t *reply) {
   return false;
 }
 
-static bool reduces_into_collection(const struct request *r, const bson_t *reply) {
-  const bson_t *out = part_at(r->op->arena, r->body, "out");
-  return is_command(r, "mapReduce") && (doc_has(out, "merge") || doc_has(out, "reduce"));
-}
-
 static bool hides_index_of_sharded(const struct request *r, const bson_t *reply) {
   if (!is_command(r, "collMod") || r->ns == NULL) return false;
   const struct routing *routing = routing_cache_peek(router_of(r)->cache, r->ns);
@@ -104,7 +100,7 @@ static const struct limit {
      "Create the target collection before the aggregation."},
     {MERGE_FIELD_MISSING, 0, merges_by_key, MERGE_WITHOUT_KEY},
     {MERGE_FIELD_IS_ARRAY, 0, merges_by_key, MERGE_WITHOUT_KEY},
-    {ERR_ImmutableField, 0, reduces_into_collection, "map-reduce-target",
+    {MAP_REDUCE_TARGET_KEY, 0, NULL, "map-reduce-target",
      "mapReduce can write to a sharded collection only if its key is _id.",
      "Leave the target collection unsharded, or shard it by _id."},
     {MIGRATION_EVENTS, 0, NULL, "migration-events", "A change stream on a router cannot show the events of migrations.",
