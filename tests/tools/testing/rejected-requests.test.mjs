@@ -78,6 +78,11 @@ const REJECTED = [
   ['admin-in-transaction', transaction(admin.collection('own'))],
 ];
 
+test('a parameter whose name begins with a bracket is merely unknown', quickToo(), async () => {
+  await assert.rejects(command('admin', { getParameter: 1, '{a': 1 }), { code: 72 });
+  await report();
+});
+
 test('a request that only a router rejects is one optional finding with its line', quickToo(), async () => {
   for (const [cause, send] of REJECTED) {
     await assert.rejects(send, cause);

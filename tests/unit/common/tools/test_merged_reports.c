@@ -149,7 +149,7 @@ static bool is_obsolete(const void *unused, const struct finding *f) {
 }
 
 static const bson_t *merged_findings(const struct combination *c, bool reversed) {
-  struct report_draft draft = {memory, records_new(), {.bson = arena_bson(memory)}};
+  struct report_draft draft = report_draft_new(memory);
   bson_t *reply = arena_bson(memory);
   for (size_t i = 0; i < 2 * c->n; i++) {
     size_t row = c->at[reversed ? c->n - 1 - i / 2 : i % c->n];
