@@ -1,8 +1,9 @@
 // The commands on a large graph of roles yield to other clients, and never use a part of the graph as the whole.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { client, endAll, start } from './fixtures.mjs';
+import { client, endAll, file, start } from './fixtures.mjs';
 
 test('ten thousand roles delay no other command', async t => {
   t.after(endAll);
@@ -22,7 +23,8 @@ test('ten thousand roles delay no other command', async t => {
 
 test('a lookup that exceeds the memory limit caches no user without its restrictions', async t => {
   t.after(endAll);
-  const { port } = await start('shardd', ['--dbpath', '.', '--standalone', '--auth']);
+  fs.mkdirSync(file('limited'));
+  const { port } = await start('shardd', ['--dbpath', 'limited', '--standalone', '--auth']);
   const as = username => client(port, { auth: { username, password: 'p' } }).db('admin');
   await client(port).db('admin').command({ createUser: 'owner', pwd: 'p', roles: ['root'] });
   const admin = as('owner'), roles = Array.from({ length: 60 }, (_, i) => `large${i}`);
