@@ -135,7 +135,7 @@ test('reset finds the primary of a set that was started by hand', async t => {
 
 test('shardlet test gives a suite the set, and a real mongod for its own servers', async () => {
   const script = `echo "$MONGO_URL $OTHER"; "$SHARDLET" reset; mkdir own
-    "$MONGOMS_SYSTEM_BINARY" --port ${await reservePorts()} --dbpath own --storageEngine ephemeralForTest >own.log &
+    "$MONGOMS_SYSTEM_BINARY" --port ${await reservePorts()} --dbpath own --noauth --storageEngine ephemeralForTest >own.log &
     until grep -q 'Waiting for connections' own.log; do kill -0 $! || exit 1; sleep 0.05; done; test -e own/raft.sqlite`;
   const plain = ['test', '--shards', 0, '--members', 1];
   assert.match(await expectExit(0, [...plain, '--auth', '--env', 'OTHER={uri}shop', '--', 'sh', '-c', script], rootUser),
