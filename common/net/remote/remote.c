@@ -74,7 +74,7 @@ void remotes_close(struct remotes *r) {
   if (r->closed) return;
   r->closed = true;
   remotes_set_gossip(r, NULL, NULL, NULL); // a call that resumes later can outlive the context of the hooks
-  streams_close(r);
+  if (r->close_streams) r->close_streams(r);
   map_each(r->pools, close_pool, NULL);
   map_each(r->probes, close_pool, NULL);
 }

@@ -15,6 +15,7 @@ struct remotes {
   struct map *pools;   // struct pool *, by host
   struct map *probes;  // the same for remote_command.probe
   struct stream *streams;
+  void (*close_streams)(struct remotes *r); // set by stream.c, which depends on remote.c; NULL before the first stream
   struct {
     int64_t id; // 0 unless this daemon is a router
     void (*unanswered)(void *ctx, const char *host);
@@ -41,7 +42,5 @@ struct remotes {
 // with HostUnreachable if the keys differ.
 [[nodiscard]] bool log_in(struct operation *op, struct remotes *r, struct channel *c, const char *host,
                           int64_t until_ms, struct error *err);
-
-void streams_close(struct remotes *r);
 
 #endif

@@ -50,6 +50,10 @@ static void schedule_end(struct stream *s) {
     loop_defer(s->remotes->loop, end_stream, s);
 }
 
+static void close_streams(struct remotes *r) {
+  for (struct stream *s = r->streams; s; s = s->next) schedule_end(s);
+}
+
 static void on_failed(void *ctx, struct channel *c) {
   schedule_end(ctx);
 }
@@ -117,6 +121,7 @@ struct stream *remote_stream(struct remotes *r, const char *host, const char *db
   s->next = r->streams;
   if (s->next) s->next->prev = s;
   r->streams = s;
+  r->close_streams = close_streams;
   s->op = operation_start(r->loop, "stream", open_stream, s);
   if (r->closed) schedule_end(s);
   return s;
@@ -141,8 +146,4 @@ size_t stream_backlog(const struct stream *s) {
 
 void stream_close(struct stream *s) {
   schedule_end(s);
-}
-
-void streams_close(struct remotes *r) {
-  for (struct stream *s = r->streams; s; s = s->next) schedule_end(s);
 }

@@ -101,10 +101,6 @@ void report_read(struct arena *a, const bson_t *reply, const struct report_setti
                              text_count(a, (int64_t)r->n_collections, "collection"));
 }
 
-bool report_lacks_records(const bson_t *reply) {
-  return doc_has(reply, "missing");
-}
-
 bool report_fails_for_records(const struct report *r) {
   return r->missing && r->settings->fail_on[0];
 }

@@ -119,6 +119,10 @@ static const char *unmatched_rules_text(const struct report *r) {
                       rules, example);
 }
 
+bool report_lacks_records(const bson_t *reply) {
+  return doc_has(reply, "missing");
+}
+
 static const char *missing_text(const struct report *r) {
   const char *text = "Incomplete report:", *reason;
   for (struct array_reader all = array_at(r->source, "missing"); array_next_str(&all, &reason);)
