@@ -4,6 +4,7 @@
 // A single shard gets the original body with the versions added, and its reply is returned with at most the cursor id
 // changed. With several shards, each one sorts its documents and returns up to limit + skip of them, and the router
 // merges them.
+#include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
 
 #include <stdckdint.h>
