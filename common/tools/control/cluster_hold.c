@@ -74,7 +74,7 @@ static void call_holder(struct operation *op, size_t i, void *ctx) {
 }
 
 static bool is_primary_without_faults(const struct holder *m) {
-  return !m->reply && m->error.code == ERR_CommandNotFound && daemon_is(m->daemon, "primary");
+  return !m->reply && m->error.code == ERR_CommandNotFound && daemon_is(m->daemon, DAEMON_PRIMARY);
 }
 
 // Fails if all members are down, or if a primary allows no faults. An external primary prevents only a new hold, so

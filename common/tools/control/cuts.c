@@ -265,7 +265,7 @@ static void sort_by_cuts(const struct roster *r, struct daemon_list *list) {
     if (!d->responds && !d->retired)
       return error_set(err, ERR_HostUnreachable,
                        "%s is %s. The command join repairs only the cuts of the command cut, and found none.", d->name,
-                       d->state);
+                       daemon_status_name(d->state));
   }
   return error_set(err, ERR_BadValue, "%s not cut off", subject(a, asked));
 }

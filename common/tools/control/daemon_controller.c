@@ -21,7 +21,7 @@ enum { CALL_MS = 10000, POLL_MS = 20 };
 
 [[nodiscard]] static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms,
                                   struct error *err) {
-  if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s", d->name, d->state);
+  if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s", d->name, daemon_status_name(d->state));
   bson_t *command =
       ARENA_BCON(op->arena, "_shardletNetwork", BCON_UTF8(isolated ? "cut" : "join"), "forMs", BCON_INT64(for_ms));
   late_repairs_await(op, d);
@@ -80,7 +80,7 @@ static int64_t primary_term(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   int64_t term = 0;
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "primary")) term = BSON_MAX(term, members.items[i]->member.term);
+    if (daemon_is(members.items[i], DAEMON_PRIMARY)) term = BSON_MAX(term, members.items[i]->member.term);
   return term;
 }
 

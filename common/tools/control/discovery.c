@@ -32,7 +32,7 @@ static struct roster_daemon *daemon_new(struct arena *a, const char *set, const 
   *found = (struct discovered){.cut_from = map_new()};
   arena_on_free(a, free_map, found->cut_from);
   *d = (struct roster_daemon){
-      .id = arena_strdup(a, id), .set = set, .state = "unreachable", .faults = arena_bson(a), .source = found};
+      .id = arena_strdup(a, id), .set = set, .state = DAEMON_UNREACHABLE, .faults = arena_bson(a), .source = found};
   d->name = short_host(a, d->id);
   return d;
 }
@@ -76,14 +76,14 @@ static struct member_replies read_state(struct operation *op, struct roster_daem
   struct probe_result p = probe_daemon(op, &target);
   d->state = p.state;
   d->responds = p.responds;
-  d->silent = daemon_is(d, "unresponsive");
+  d->silent = daemon_is(d, DAEMON_UNRESPONSIVE);
   if (!p.responds) return p.replies;
   read_cuts(found, p.replies.faults);
   d->isolated = p.isolated;
   if (d->is_router) return p.replies;
   member_facts_read(&d->member, d->id, (struct member_replies){.own = p.replies.own, .faults = p.replies.faults});
   bool is_standalone = doc_i64(p.replies.own, "code", 0) == ERR_NoReplicationEnabled;
-  if (is_standalone && !d->isolated) d->state = "primary";
+  if (is_standalone && !d->isolated) d->state = DAEMON_PRIMARY;
   return p.replies;
 }
 
@@ -159,7 +159,7 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
 static void discount_pending_votes(const struct daemon_list *members) {
   const struct roster_daemon *source = NULL;
   for (size_t i = 0; i < members->n; i++)
-    if (daemon_is(members->items[i], "primary") || (!source && daemon_is(members->items[i], "secondary")))
+    if (daemon_is(members->items[i], DAEMON_PRIMARY) || (!source && daemon_is(members->items[i], DAEMON_SECONDARY)))
       source = members->items[i];
   const bson_t *status = source ? ((const struct discovered *)source->source)->status : NULL;
   for (size_t i = 0; status && i < members->n; i++)
@@ -205,7 +205,7 @@ const bson_t *discovery_read_catalog(struct operation *op, const char *host, enu
 
 // Returns the reply of the best config server that has one, or NULL.
 static const bson_t *read_catalog(struct operation *op, const struct daemon_list *servers, enum catalog_list list) {
-  static const char *const preferred[] = {"primary", "secondary", "cut off"};
+  static const enum daemon_status preferred[] = {DAEMON_PRIMARY, DAEMON_SECONDARY, DAEMON_CUT_OFF};
   const bson_t *reply = NULL;
   for (size_t p = 0; p < sizeof preferred / sizeof *preferred; p++)
     for (size_t i = 0; !reply && i < servers->n; i++)

@@ -9,7 +9,7 @@
 struct roster_daemon *election_primary(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "router")) return members.items[i];
+    if (daemon_is(members.items[i], DAEMON_ROUTER)) return members.items[i];
   struct set_health v = health_judge(r, set);
   struct roster_daemon *primary = v.condition == SET_NO_MAJORITY ? v.minority_primary : v.primary;
   return primary && !primary->member.unconfirmed ? primary : NULL;

@@ -35,7 +35,7 @@ static bool is_halting(const bson_t *faults) {
   if (!ok) return error_prefix(err, "%s", d->name);
   d->responds = false; // A probe of a paused daemon would only delay the reply.
   d->silent = !strcmp(fault, "pause");
-  d->state = d->silent ? "unresponsive" : "unreachable";
+  d->state = d->silent ? DAEMON_UNRESPONSIVE : DAEMON_UNREACHABLE;
   return true;
 }
 
@@ -64,7 +64,7 @@ static void share_timer(struct operation *op, const struct roster *r, const stru
     // Drivers retry only once, so their retries must be over before the next router stops.
     if (d->is_router) return op_sleep(op, REDISCOVERY_MS, err);
     discover_again(op, c->roster, d->set);
-    bool is_ready = d->responds && !daemon_is(d, "starting") && !daemon_is(d, "recovering");
+    bool is_ready = d->responds && !daemon_is(d, DAEMON_STARTING) && !daemon_is(d, DAEMON_RECOVERING);
     if (is_ready || (d->responds && !election_is_possible(c->roster, d->set))) return true;
   }
   return error_set(err, ERR_OperationFailed, "%s is not ready after its restart. See its log.", d->name);
@@ -73,7 +73,7 @@ static void share_timer(struct operation *op, const struct roster *r, const stru
 [[nodiscard]] static bool restart(struct operation *op, const struct controller *c, struct roster_daemon *d,
                                   struct election *outcome, struct error *err) {
   discover_again(op, c->roster, d->set);
-  if (daemon_is(d, "primary") && step_down_has_successor(c->roster, d->set) &&
+  if (daemon_is(d, DAEMON_PRIMARY) && step_down_has_successor(c->roster, d->set) &&
       !step_down_primary(op, c, d, outcome, err) && !error_is_not_primary(err->code))
     return false;
   struct disturbance change = {clock_mono_us()};
@@ -90,7 +90,7 @@ static struct daemon_list restart_order(struct arena *a, const struct daemon_lis
   struct daemon_list order = {};
   for (int round = CONFIG; round <= THIS_PROCESS; round++) {
     for (struct roster_daemon **d = targets->items; d < targets->items + targets->n; d++) {
-      int turn = (*d)->is_router ? ROUTERS : ((*d)->is_config ? CONFIG : SHARDS) + daemon_is(*d, "primary");
+      int turn = (*d)->is_router ? ROUTERS : ((*d)->is_config ? CONFIG : SHARDS) + daemon_is(*d, DAEMON_PRIMARY);
       if (round == (is_this_process(*d) ? THIS_PROCESS : turn)) daemon_list_add(a, &order, *d);
     }
   }
@@ -137,7 +137,7 @@ static struct daemon_list restart_order(struct arena *a, const struct daemon_lis
     if (is_fit) daemon_list_add(c->roster->arena, targets, d);
     if (!is_fit && restarts)
       return error_set(err, ERR_IllegalOperation, "%s is %s, so nothing was restarted.", d->name,
-                       is_halting(d->faults) ? "stopping" : d->state);
+                       daemon_status_name(is_halting(d->faults) ? DAEMON_STOPPING : d->state));
   }
   return targets->n || error_set(err, ERR_HostUnreachable, "%s does not respond or is already stopping.",
                                  what ? what : "The cluster");

@@ -72,7 +72,7 @@ static bool can_win(const struct electorate *e, const struct roster_daemon *d) {
 static void find_primaries(const struct electorate *e, const struct daemon_list *members, struct set_health *v) {
   for (size_t i = 0; i < members->n; i++) {
     struct roster_daemon *d = members->items[i];
-    if (!daemon_is(d, "primary") || !takes_part(d)) continue;
+    if (!daemon_is(d, DAEMON_PRIMARY) || !takes_part(d)) continue;
     struct roster_daemon **best = votes_for(e, d, true) >= e->majority ? &v->primary : &v->minority_primary;
     if (!*best || d->member.term > (*best)->member.term) *best = d;
   }
@@ -208,7 +208,8 @@ static bool misses(const struct roster *r, const struct roster_daemon *from, con
 static bool is_newest_primary(const struct roster *r, const struct roster_daemon *d) {
   for (size_t i = 0; i < r->all.n; i++) {
     const struct roster_daemon *rival = r->all.items[i];
-    if (daemon_is(rival, "primary") && !strcmp(rival->set, d->set) && rival->member.term > d->member.term) return false;
+    if (daemon_is(rival, DAEMON_PRIMARY) && !strcmp(rival->set, d->set) && rival->member.term > d->member.term)
+      return false;
   }
   return true;
 }
@@ -217,7 +218,7 @@ static bool is_newest_primary(const struct roster *r, const struct roster_daemon
 static void find_unreached(const struct roster *r, struct set_health *v) {
   for (size_t i = 0; i < r->all.n; i++) {
     struct roster_daemon *d = r->all.items[i];
-    if (!daemon_is(d, "primary") || !takes_part(d) || d->retired || !strcmp(d->set, v->primary->set)) continue;
+    if (!daemon_is(d, DAEMON_PRIMARY) || !takes_part(d) || d->retired || !strcmp(d->set, v->primary->set)) continue;
     if (!misses(r, v->primary, d) || !is_newest_primary(r, d)) continue;
     daemon_list_add(r->arena, &v->unreached, d);
     if (misses(r, d, v->primary)) daemon_list_add(r->arena, &v->unreached_by, d);
@@ -234,7 +235,7 @@ struct set_health health_judge(const struct roster *r, const char *set) {
     if (daemon_votes(d) && !takes_part(d)) daemon_list_add(r->arena, &v.missing, d);
     if (d->retired) continue;
     v.members++;
-    if (takes_part(d) && daemon_is(d, "starting")) daemon_list_add(r->arena, &v.starting, d);
+    if (takes_part(d) && daemon_is(d, DAEMON_STARTING)) daemon_list_add(r->arena, &v.starting, d);
     if (takes_part(d) && d->member.low_disk) daemon_list_add(r->arena, &v.low_disk, d);
   }
   find_primaries(&e, &members, &v);

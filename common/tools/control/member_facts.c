@@ -4,23 +4,23 @@
 
 #include "common/bson/doc_array.h"
 
-const char *member_role_name(int64_t state) {
+enum daemon_status member_role(int64_t state) {
   switch (state) {
   case 0:
-  case 5: return "starting";
-  case 1: return "primary";
-  case 2: return "secondary";
-  case 3: return "recovering";
-  case 7: return "arbiter";
-  default: return "other";
+  case 5: return DAEMON_STARTING;
+  case 1: return DAEMON_PRIMARY;
+  case 2: return DAEMON_SECONDARY;
+  case 3: return DAEMON_RECOVERING;
+  case 7: return DAEMON_ARBITER;
+  default: return DAEMON_OTHER;
   }
 }
 
 void member_facts_read(struct member_facts *s, const char *host, struct member_replies replies) {
   bson_t row;
   if (replies.own) {
-    s->role = member_role_name(doc_i64(replies.own, "myState", 0));
-    s->term = strcmp(s->role, "primary") ? 0 : doc_i64(replies.own, "term", 0);
+    s->role = member_role(doc_i64(replies.own, "myState", 0));
+    s->term = s->role != DAEMON_PRIMARY ? 0 : doc_i64(replies.own, "term", 0);
     s->unconfirmed = doc_bool(replies.own, "unconfirmedPrimary", false);
   }
   if (replies.faults) {

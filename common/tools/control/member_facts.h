@@ -3,12 +3,13 @@
 #define SHARDLET_CONTROL_MEMBER_FACTS_H
 
 #include "common/bson/doc.h"
+#include "common/tools/control/daemon_status.h"
 
 // A zeroed struct describes an electable voter that has no fault and has not replied yet.
 struct member_facts {
-  const char *role; // a static string: "primary", "secondary", "arbiter", "starting", "recovering" or "other"
-  int64_t term;     // 0 unless the member is a primary
-  bool unconfirmed; // a primary has been paused or is stepping down, so it may have a successor
+  enum daemon_status role; // from DAEMON_PRIMARY to DAEMON_OTHER
+  int64_t term;            // 0 unless the member is a primary
+  bool unconfirmed;        // a primary has been paused or is stepping down, so it may have a successor
   bool nonvoting;
   bool vote_pending; // its configured vote does not count yet, because it has not caught up
   bool arbiter;
@@ -34,7 +35,7 @@ struct member_replies {
 // Updates the fields that the given replies determine. `host` is the member's address in the configuration.
 void member_facts_read(struct member_facts *s, const char *host, struct member_replies replies);
 // Returns the role for a numeric state of replSetGetStatus.
-const char *member_role_name(int64_t state);
+enum daemon_status member_role(int64_t state);
 // Returns a date in milliseconds since 1970, or 0 if the field is no date.
 int64_t reply_date(const bson_t *doc, const char *field);
 // Returns true if the member's vote counts now.

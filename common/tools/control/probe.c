@@ -7,7 +7,8 @@
 enum { LATE_MS = 250 };
 enum { OLD_POINT_MS = 2000 }; // the majority commit point of a busy set trails by less
 
-const bson_t *probe_send(struct operation *op, const struct probe_target *t, const bson_t *body, const char **failure) {
+const bson_t *probe_send(struct operation *op, const struct probe_target *t, const bson_t *body,
+                         enum daemon_status *failure) {
   bool sent = false;
   struct remote_command command = {
       .db = "admin", .body = body, .timeout_ms = t->timeout_ms, .probe = true, .may_have_run = &sent};
@@ -23,12 +24,14 @@ const bson_t *probe_send(struct operation *op, const struct probe_target *t, con
   if (err.code == ERR_HostUnreachable || err.code == ERR_InterruptedDueToReplStateChange || is_late)
     (void)t->call(op, t->ctx, t->id, t->is_router, &command, &reply, &err); // `reply` and `err` tell the outcome.
   if (!reply)
-    *failure = err.code == ERR_NetworkTimeout && !err.unresolved && !has_exited ? "unresponsive" : "unreachable";
+    *failure =
+        err.code == ERR_NetworkTimeout && !err.unresolved && !has_exited ? DAEMON_UNRESPONSIVE : DAEMON_UNREACHABLE;
   return reply;
 }
 
 // Returns NULL also for an error that says nothing about the daemon's role, such as that of a shutdown.
-static const bson_t *ask(struct operation *op, const struct probe_target *t, const char *name, const char **failure) {
+static const bson_t *ask(struct operation *op, const struct probe_target *t, const char *name,
+                         enum daemon_status *failure) {
   bson_t *body = doc_of_int32(op->arena, name, 1);
   if (t->cursor && !strcmp(name, "_shardletFaults")) (void)bson_concat(body, t->cursor);
   const bson_t *reply = probe_send(op, t, body, failure);
@@ -37,7 +40,7 @@ static const bson_t *ask(struct operation *op, const struct probe_target *t, con
 
 static void read_membership(struct operation *op, const struct probe_target *t, struct probe_result *r) {
   const bson_t *own = r->replies.own;
-  const char *ignored;
+  enum daemon_status ignored;
   bson_t row, config;
   if (doc_has(own, "members")) r->replies.status = own;
   for (struct array_reader rows = array_at(own, "members"); array_next_doc(&rows, &row);) {
@@ -86,8 +89,8 @@ static const bson_t *with_conditions(struct arena *a, const bson_t *faults, cons
 }
 
 struct probe_result probe_daemon(struct operation *op, const struct probe_target *t) {
-  struct probe_result r = {.state = "unreachable"};
-  struct member_facts facts = {.role = "router"};
+  struct probe_result r = {.state = DAEMON_UNREACHABLE};
+  struct member_facts facts = {.role = DAEMON_ROUTER};
   const bson_t *faults = ask(op, t, "_shardletFaults", &r.state);
   if (!faults) return r;
   if (!t->is_router) {
@@ -100,6 +103,6 @@ struct probe_result probe_daemon(struct operation *op, const struct probe_target
   r.responds = true;
   r.replies.faults = faults;
   r.isolated = doc_bool(faults, "isolated", false);
-  r.state = r.isolated ? "cut off" : doc_bool(faults, "quiescing", false) ? "stopping" : facts.role;
+  r.state = r.isolated ? DAEMON_CUT_OFF : doc_bool(faults, "quiescing", false) ? DAEMON_STOPPING : facts.role;
   return r;
 }

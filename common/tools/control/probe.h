@@ -22,8 +22,7 @@ struct probe_target {
 };
 
 struct probe_result {
-  const char
-      *state; // a static string: a member's role, "router", "stopping", "cut off", "unreachable" or "unresponsive"
+  enum daemon_status state; // never one that only a launcher knows
   bool responds, isolated;
   // All are NULL unless the daemon responds, and a router has only `faults`. `own` can be an error, and `status` is the
   // same reply if it is not. `config` is NULL if the member has none, or if the caller already has its version.
@@ -37,8 +36,9 @@ struct probe_result {
 };
 
 // Sends an admin command, and returns the reply even if it is an error. If no reply arrives, returns NULL and sets
-// *failure to "unreachable" or "unresponsive".
-const bson_t *probe_send(struct operation *op, const struct probe_target *t, const bson_t *body, const char **failure);
+// *failure to DAEMON_UNREACHABLE or DAEMON_UNRESPONSIVE.
+const bson_t *probe_send(struct operation *op, const struct probe_target *t, const bson_t *body,
+                         enum daemon_status *failure);
 // Sends _shardletFaults. To a member, also sends replSetGetStatus and, if necessary, replSetGetConfig.
 struct probe_result probe_daemon(struct operation *op, const struct probe_target *t);
 

@@ -279,7 +279,7 @@ static const struct roster_daemon *find_survivor(const struct roster *r, const c
   const struct roster_daemon *best = NULL;
   for (size_t i = 0; i < members.n; i++) {
     const struct roster_daemon *d = members.items[i];
-    if (daemon_is(d, "secondary") && daemon_is_available(d) && (!best || best->member.passive)) best = d;
+    if (daemon_is(d, DAEMON_SECONDARY) && daemon_is_available(d) && (!best || best->member.passive)) best = d;
   }
   return best;
 }

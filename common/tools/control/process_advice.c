@@ -51,7 +51,7 @@ static struct daemon_list select_fitting(struct arena *a, const struct process_c
   for (int round = 0; round < 3; round++) {
     for (size_t i = 0; i < asked->n; i++) {
       struct roster_daemon *d = asked->items[i];
-      if (applies(c, d) && round == (d->is_router ? 2 : daemon_is(d, "primary"))) daemon_list_add(a, &fitting, d);
+      if (applies(c, d) && round == (d->is_router ? 2 : daemon_is(d, DAEMON_PRIMARY))) daemon_list_add(a, &fitting, d);
     }
   }
   return fitting;
@@ -172,10 +172,10 @@ bool process_advise(const struct roster *r, const char *name, const bson_t *requ
   return error_set(err, err->code, "%s\n%s", arena_strdup(r->arena, err->message), remark);
 }
 
-const char *process_repair_command(struct arena *a, const char *name, const char *state) {
-  static const char *const repairs[][2] = {
-      {"killed", "revive"}, {"ended", "revive"}, {"paused", "continue"}, {"cut off", "join"}};
-  for (size_t i = 0; user_is_plain_word(name) && i < sizeof repairs / sizeof *repairs; i++)
-    if (!strcmp(state, repairs[i][0])) return user_command(a, arena_printf(a, "%s %s", repairs[i][1], name));
-  return NULL;
+const char *process_repair_command(struct arena *a, const char *name, enum daemon_status state) {
+  const char *repair = state == DAEMON_KILLED || state == DAEMON_ENDED ? "revive"
+                       : state == DAEMON_PAUSED                        ? "continue"
+                       : state == DAEMON_CUT_OFF                       ? "join"
+                                                                       : NULL;
+  return repair && user_is_plain_word(name) ? user_command(a, arena_printf(a, "%s %s", repair, name)) : NULL;
 }

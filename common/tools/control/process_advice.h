@@ -8,7 +8,7 @@
 bool is_process_command(const char *name);
 // Sets the error for such a command, and returns false. The roster must come from discover_cluster().
 [[nodiscard]] bool process_advise(const struct roster *r, const char *name, const bson_t *request, struct error *err);
-// Returns the command that ends a state such as "killed" or "paused", or NULL if there is none.
-const char *process_repair_command(struct arena *a, const char *name, const char *state);
+// Returns the command that ends a state such as killed or paused, or NULL if there is none.
+const char *process_repair_command(struct arena *a, const char *name, enum daemon_status state);
 
 #endif

@@ -36,8 +36,8 @@ void daemon_list_append(struct arena *a, const struct daemon_list *list, const c
   BSON_APPEND_ARRAY(reply, field, names.bson);
 }
 
-bool daemon_is(const struct roster_daemon *d, const char *state) {
-  return !strcmp(d->state, state);
+bool daemon_is(const struct roster_daemon *d, enum daemon_status state) {
+  return d->state == state;
 }
 
 bool daemon_is_available(const struct roster_daemon *d) {

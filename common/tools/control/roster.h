@@ -17,7 +17,7 @@ struct roster_daemon {
   const char *id;    // "host:port"
   const char *alias; // another address that identifies it as a target, or NULL
   const char *set;   // the name of the shard or of the config servers' replica set, or ROUTER_SET
-  const char *state; // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
+  enum daemon_status state;
   struct member_facts member; // zeroed for a router
   const bson_t *faults;       // its reply to _shardletFaults, or an empty document
   const bson_t *links;        // see link_report.h; NULL without a report, and empty if only its peers reach it
@@ -59,7 +59,7 @@ const char *daemon_list_text(struct arena *a, const struct daemon_list *list);
 // Appends the names as an array.
 void daemon_list_append(struct arena *a, const struct daemon_list *list, const char *field, bson_t *reply);
 
-bool daemon_is(const struct roster_daemon *d, const char *state);
+bool daemon_is(const struct roster_daemon *d, enum daemon_status state);
 // Returns true if the daemon responds and is on the network.
 bool daemon_is_available(const struct roster_daemon *d);
 // Returns true if the daemon is a member whose vote counts.

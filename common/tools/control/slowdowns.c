@@ -12,7 +12,7 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
     return arena_printf(a, "%s delays its replies by %lld to %lld ms", d->name, BSON_MAX(ms - jitter_ms, 0),
                         ms + jitter_ms);
   if (!lags) return arena_printf(a, "%s delays its replies by %lld ms", d->name, ms);
-  if (!daemon_is(d, "secondary")) return arena_printf(a, "%s has a lag of %lld ms", d->name, ms);
+  if (!daemon_is(d, DAEMON_SECONDARY)) return arena_printf(a, "%s has a lag of %lld ms", d->name, ms);
   return arena_printf(a, "%s lags behind the primary by %lld ms", d->name, ms);
 }
 
@@ -37,7 +37,7 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
   if (!broadcast_fault(op, &asked, command, !ms, &result, err)) return false;
   struct daemon_list done = result.done;
   for (size_t i = 0; i < done.n; i++) {
-    bool dormant = lags && ms && !daemon_is(done.items[i], "secondary");
+    bool dormant = lags && ms && !daemon_is(done.items[i], DAEMON_SECONDARY);
     const char *line =
         arena_printf(a, "%s%s%s", effect_text(a, done.items[i], lags, ms, jitter_ms), fault_time_phrase(a, for_ms),
                      dormant ? ". That takes effect if it becomes a secondary" : "");

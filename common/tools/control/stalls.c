@@ -33,8 +33,8 @@ bool request_stall(struct operation *op, const struct controller *c, const bson_
   if (!broadcast_fault(op, &members, stall_command(a, true, for_ms), false, &result, err)) return false;
   for (size_t i = 0; i < result.done.n; i++) {
     const struct roster_daemon *d = result.done.items[i];
-    const char *effect = daemon_is(d, "primary") ? "It answers heartbeats and reads, but completes no write"
-                                                 : "That takes effect if it becomes primary";
+    const char *effect = daemon_is(d, DAEMON_PRIMARY) ? "It answers heartbeats and reads, but completes no write"
+                                                      : "That takes effect if it becomes primary";
     const char *line = arena_printf(a, "%s is stalled%s. %s", d->name, fault_time_phrase(a, for_ms), effect);
     controller_announce(c, "stalled", d, line);
     buf_printf(&lines, "%s%s", i ? "\n" : "", line);

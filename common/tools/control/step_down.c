@@ -11,7 +11,8 @@ enum { STEP_DOWN_SECONDS = 15, CALL_MS = 20000, VOTE_MS = 5000, POLL_MS = 20 };
 bool step_down_has_successor(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "secondary") && !members.items[i]->member.passive && !members.items[i]->retired)
+    if (daemon_is(members.items[i], DAEMON_SECONDARY) && !members.items[i]->member.passive &&
+        !members.items[i]->retired)
       return true;
   return false;
 }

@@ -49,7 +49,8 @@ static struct roster_daemon *find_secondary(const struct roster *r, const char *
   struct daemon_list members = roster_set(r, set);
   struct roster_daemon *best = NULL;
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "secondary") && (!best || rank_secondary(members.items[i]) > rank_secondary(best)))
+    if (daemon_is(members.items[i], DAEMON_SECONDARY) &&
+        (!best || rank_secondary(members.items[i]) > rank_secondary(best)))
       best = members.items[i];
   return best;
 }

@@ -44,7 +44,7 @@ static const char *listed_routers(const struct roster *r) {
 static const char *router_host(const struct roster *r) {
   if (listed_routers(r)) return listed_routers(r);
   for (size_t i = 0; i < r->all.n; i++)
-    if (daemon_is(r->all.items[i], "router")) return router_address(r->arena, r->all.items[i]->id);
+    if (daemon_is(r->all.items[i], DAEMON_ROUTER)) return router_address(r->arena, r->all.items[i]->id);
   return NULL;
 }
 

@@ -25,7 +25,7 @@ static struct set_health judge_without(struct arena *a, const struct stage *s, c
   struct roster *r = evidence_roster(a, s->observer->evidence, primary->set);
   for (size_t i = 0; i < r->all.n; i++) {
     if (r->all.items[i]->source != primary) continue;
-    r->all.items[i]->state = "killed";
+    r->all.items[i]->state = DAEMON_KILLED;
     r->all.items[i]->responds = false;
   }
   return health_judge(r, primary->set);
@@ -122,7 +122,7 @@ static struct set_health judge_without(struct arena *a, const struct stage *s, c
 // --- a failover ---
 
 static bool serves(const struct daemon_state *d) {
-  return !strcmp(d->state, "primary") || !strcmp(d->state, "secondary");
+  return d->state == DAEMON_PRIMARY || d->state == DAEMON_SECONDARY;
 }
 
 // Waits until the member is back, or until nothing suggests that it will return. Its fault ends at `end_ms`.

@@ -113,7 +113,7 @@ bool stage_has_own_fault(const struct daemon_state *d) {
 // --- recovery ---
 
 static bool returns_soon(struct arena *a, const struct evidence *p, const struct daemon_state *d) {
-  if (!strcmp(d->state, "starting")) return true;
+  if (d->state == DAEMON_STARTING) return true;
   bson_t *listed = arena_bson(a), timer;
   BSON_APPEND_ARRAY(listed, "timers", evidence_timers(a, p, d));
   for (struct array_reader r = array_at(listed, "timers"); array_next_doc(&r, &timer);)

@@ -130,7 +130,7 @@ static void show_read(struct operation *op, const struct trial *t, const char *s
 // The roster is as old as the demonstration, and a member may have returned since.
 static bool is_secondary(const struct roster_daemon *member) {
   const struct daemon_state *d = member->source;
-  return !strcmp(d->state, "secondary");
+  return d->state == DAEMON_SECONDARY;
 }
 
 // A secondary keeps a lag that the user has set.

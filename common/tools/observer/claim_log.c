@@ -106,7 +106,7 @@ static enum claim_state judge_set(struct arena *a, const struct evidence *e, con
   const char *set = doc_str(c->values, "set", "");
   if (!evidence_is_settled(e, set, NULL)) return c->state;
   for (size_t i = 0; i < e->n; i++) // Its older connections can stay open.
-    if (!strcmp(e->daemons[i]->state, "unreachable") && link_report_lists(c->values, "names", e->daemons[i]->name) &&
+    if (e->daemons[i]->state == DAEMON_UNREACHABLE && link_report_lists(c->values, "names", e->daemons[i]->name) &&
         bson_empty(changes))
       BSON_APPEND_UTF8(changes, "_unreachable", e->daemons[i]->name);
   const struct daemon_state *primary = c->kind == CLAIM_OUTAGE ? evidence_primary(e, set) : NULL;
@@ -127,9 +127,9 @@ static bool is_of_former_observer(const struct evidence *e, const struct claim *
 static enum claim_state judge_state(const struct evidence *e, const struct claim *c, bson_t *changes) {
   const struct daemon_state *d = c->witness;
   if (d->removed) return CLAIM_UNKNOWN;
-  if (d->outdated || d->unconfirmed || (!strcmp(d->state, "primary") && evidence_primary(e, d->set) != d))
+  if (d->outdated || d->unconfirmed || (d->state == DAEMON_PRIMARY && evidence_primary(e, d->set) != d))
     return c->state;
-  BCON_APPEND(changes, "state", BCON_UTF8(d->state), "_returns", BCON_BOOL(d->was_down));
+  BCON_APPEND(changes, "state", BCON_UTF8(daemon_status_name(d->state)), "_returns", BCON_BOOL(d->was_down));
   // It may have run all the time, behind a cut that concerns only the former observer.
   if (d != e->observer && is_of_former_observer(e, c)) BSON_APPEND_UTF8(changes, "_other", e->observer->name);
   return ended_if(!d->peers_see);
@@ -141,7 +141,8 @@ static enum claim_state judge(struct arena *a, const struct evidence *e, const s
   enum claim_ending ending = claim_rules[c->kind].ending;
   if (!evidence_is_complete(e)) return c->state;
   if (evidence_is_blind(e)) return c->kind == CLAIM_JOINED || c->kind == CLAIM_PROBLEM ? c->state : CLAIM_UNKNOWN;
-  if (d && (c->kind == CLAIM_PRIMARY || c->kind == CLAIM_UNANSWERED)) BSON_APPEND_UTF8(changes, "state", d->state);
+  if (d && (c->kind == CLAIM_PRIMARY || c->kind == CLAIM_UNANSWERED))
+    BSON_APPEND_UTF8(changes, "state", daemon_status_name(d->state));
   if (c->kind == CLAIM_BEHIND) BSON_APPEND_INT64(changes, "lagSeconds", d->lag_seconds);
   switch (ending) {
   case ENDS_NEVER: return c->state;
@@ -154,8 +155,8 @@ static enum claim_state judge(struct arena *a, const struct evidence *e, const s
     return ended_if(!d ||
                     (daemon_reports(d) && d->run == c->run && (d->probed == c->role || c->kind == CLAIM_PENDING)));
   case ENDS_WITH_ROLE:
-    if (c->kind == CLAIM_PRIMARY && !strcmp(d->state, "primary")) return c->state;
-    return ended_if(serves(d) && d->run == c->run && (!strcmp(d->state, "secondary") || !strcmp(d->state, "primary")));
+    if (c->kind == CLAIM_PRIMARY && d->state == DAEMON_PRIMARY) return c->state;
+    return ended_if(serves(d) && d->run == c->run && (d->state == DAEMON_SECONDARY || d->state == DAEMON_PRIMARY));
   case ENDS_WITH_CATCH_UP: return ended_if(serves(d) && d->lag_seconds <= doc_i64(d->faults, "secondaryDelaySecs", 0));
   case ENDS_WITH_REPAIR: // The peer's last reply can precede the cut.
     return ended_if(d->row || daemon_reports(d) ||

@@ -44,7 +44,7 @@ struct claim *claims_add(struct arena *a, struct claims *to, enum claim_kind kin
   c->id = c->key = arena_printf(a, "%s %s", family, arena_vprintf(a, key, arguments));
   va_end(arguments);
   c->run = witness ? witness->run : NULL;
-  c->role = witness ? witness->probed : NULL;
+  c->role = witness ? witness->probed : DAEMON_UNKNOWN;
   c->patience_ms = claim_rules[kind].patience_ms;
   claims_append(a, to, c);
   return c;

@@ -58,7 +58,7 @@ static struct claim *add_listed(struct derivation *x, enum claim_kind kind, cons
 static bool leads(const struct evidence *e, const struct daemon_state *d) {
   for (size_t i = 0; i < e->n; i++)
     if (!e->daemons[i]->removed && e->daemons[i]->set == d->set && e->daemons[i]->term > d->term) return false;
-  return is(d->state, "primary") && !d->unconfirmed && daemon_reports(d);
+  return d->state == DAEMON_PRIMARY && !d->unconfirmed && daemon_reports(d);
 }
 
 // Without a launcher, nothing ends a timed kill or pause early, so it has no remedy.
@@ -68,19 +68,19 @@ static bool awaits_timer(const struct derivation *x, const struct daemon_state *
 
 static void add_state(struct derivation *x, const struct daemon_state *d) {
   static const struct {
-    const char *state;
+    enum daemon_status state;
     enum claim_kind kind;
-  } kinds[] = {{"killed", CLAIM_KILLED},           {"ended", CLAIM_EXITED},
-               {"paused", CLAIM_PAUSED},           {"cut off", CLAIM_ISOLATED},
-               {"unreachable", CLAIM_UNREACHABLE}, {"unresponsive", CLAIM_UNRESPONSIVE},
-               {"stopping", CLAIM_STOPPING},       {"starting", CLAIM_STARTING},
-               {"recovering", CLAIM_STARTING}};
-  bool is_recorded = d->row && is(d->row->state, d->state);
+  } kinds[] = {{DAEMON_KILLED, CLAIM_KILLED},           {DAEMON_ENDED, CLAIM_EXITED},
+               {DAEMON_PAUSED, CLAIM_PAUSED},           {DAEMON_CUT_OFF, CLAIM_ISOLATED},
+               {DAEMON_UNREACHABLE, CLAIM_UNREACHABLE}, {DAEMON_UNRESPONSIVE, CLAIM_UNRESPONSIVE},
+               {DAEMON_STOPPING, CLAIM_STOPPING},       {DAEMON_STARTING, CLAIM_STARTING},
+               {DAEMON_RECOVERING, CLAIM_STARTING}};
+  bool is_recorded = d->row && d->row->state == d->state;
   if (d->outdated || (!is_recorded && !evidence_is_complete(x->e))) return;
   for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-    if (!is(d->state, kinds[i].state)) continue;
+    if (d->state != kinds[i].state) continue;
     struct claim *c = add_about(x, kinds[i].kind, d, "");
-    PUT(c, "state", d->state);
+    PUT(c, "state", daemon_status_name(d->state));
     if (is_recorded) {
       c->when = d->row->since;
       PUT(c, "_resumed", d->row->resumed);
@@ -98,15 +98,15 @@ static void add_state(struct derivation *x, const struct daemon_state *d) {
 
 static void add_presence(struct derivation *x, const struct daemon_state *d) {
   struct claim *c = add_about(x, CLAIM_JOINED, d, "");
-  PUT(c, "state", d->state);
+  PUT(c, "state", daemon_status_name(d->state));
   PUT(c, "_router", d->is_router);
-  if (leads(x->e, d)) PUT(add_about(x, CLAIM_PRIMARY, d, ""), "state", d->state);
+  if (leads(x->e, d)) PUT(add_about(x, CLAIM_PRIMARY, d, ""), "state", daemon_status_name(d->state));
   if (d->restarted_ms && !d->row) {
     c = add_about(x, CLAIM_RESTARTED, d, d->run);
-    PUT(c, "state", d->state);
+    PUT(c, "state", daemon_status_name(d->state));
     c->when.latest_ms = d->restarted_ms;
   }
-  if (!d->peers_see || is_failure(d->state) || is(d->state, "starting")) return;
+  if (!d->peers_see || is_failure(d->state) || d->state == DAEMON_STARTING) return;
   c = ADD(x, CLAIM_HIDDEN, d, "%s", d->id);
   c->peer = x->e->observer;
   c->variant = observer_name(x->e);
@@ -167,7 +167,7 @@ static void add_reported(struct derivation *x, const struct daemon_state *d) {
   if ((c = add_field(x, CLAIM_FAIL_POINT, d, "failCommand")) && doc_doc(d->faults, "failCommand", &one))
     PUT(c, "_commands", fail_command_text(x->a, &one));
   if ((c = add_field(x, CLAIM_PENDING, d, "pendingWrites"))) {
-    c->variant = is(d->probed, "primary") ? "primary" : "";
+    c->variant = d->probed == DAEMON_PRIMARY ? "primary" : "";
     PUT(c, "_primary", c->variant);
   }
   for (struct array_reader r = array_at(d->faults, "clientCuts"); array_next_doc(&r, &one);) {
@@ -180,7 +180,7 @@ static void add_reported(struct derivation *x, const struct daemon_state *d) {
   if (doc_has(d->faults, "lacksShardList"))
     BCON_APPEND(add_listed(x, CLAIM_SHARD_LIST, d)->values, "set", CONFIG_SET, "kind", "shard list");
   int64_t excess = d->lag_seconds - doc_i64(d->faults, "secondaryDelaySecs", 0);
-  if (excess <= 0 || !is(d->probed, "secondary") || doc_has(d->faults, "lagMs")) return;
+  if (excess <= 0 || d->probed != DAEMON_SECONDARY || doc_has(d->faults, "lagMs")) return;
   c = add_listed(x, CLAIM_BEHIND, d);
   c->continues = excess < BEHIND_SECONDS;
   c->patience_ms = LAG_PATIENCE_MS;
@@ -234,7 +234,7 @@ static void add_cuts(struct derivation *x, size_t index) {
 // --- the waits that daemons report ---
 
 static bool is_frozen(const struct daemon_state *d) {
-  return !d->outdated && (is(d->state, "paused") || is(d->state, "unresponsive"));
+  return !d->outdated && (d->state == DAEMON_PAUSED || d->state == DAEMON_UNRESPONSIVE);
 }
 
 static bool lacks_majority(const struct derivation *x, const char *set) {
@@ -480,7 +480,7 @@ static void add_unanswered(struct derivation *x) {
   if (!d) return;
   struct claim *c = add_about(x, CLAIM_UNANSWERED, d, "");
   const char *state = doc_str(x->e->unanswered, "state", "");
-  c->continues = is_failure(d->state) || is(d->state, "stopping");
+  c->continues = is_failure(d->state) || d->state == DAEMON_STOPPING;
   c->when.latest_ms = doc_i64(x->e->unanswered, "sent", 0);
   BCON_APPEND(c->values, "state", BCON_UTF8(state), "_timeout", BCON_BOOL(is(state, "unresponsive")));
 }

@@ -62,7 +62,8 @@ struct claim {
   double record_ms;    // the exact time of the record that it restates, or 0
   bson_t *values;
   const struct daemon_state *witness, *peer; // each may be NULL
-  const char *run, *role;                    // of the witness
+  const char *run;                           // of the witness
+  enum daemon_status role;                   // of the witness
   int64_t patience_ms;
   bool continues; // the evidence suffices to keep an earlier claim, but not to begin one
   bool is_update; // a claim_log has returned this id before, with other values

@@ -289,9 +289,9 @@ static const struct record *find_absence(const struct records *all, const char *
                                          const struct election_records *x) {
   const struct record *absence = NULL;
   for (const struct record *r = all->items; r && r < all->items + all->n && r->time_ms <= x->won->time_ms; r++) {
-    const char *state = doc_str(r->fields, "state", r->kind);
+    enum daemon_status state = daemon_status_parse(doc_str(r->fields, "state", NULL));
     if (!is(r, kind)) continue;
-    if (is_failure(state) || !strcmp(state, "stopping") || (is(r, "started") && r->time_ms > x->began_ms))
+    if (is_failure(state) || state == DAEMON_STOPPING || (is(r, "started") && r->time_ms > x->began_ms))
       absence = r;
     else if (r->time_ms <= x->began_ms)
       absence = NULL;
@@ -303,7 +303,7 @@ static const struct record *find_absence(const struct records *all, const char *
 static bool may_have_returned(const struct records *all, const struct record *absence, const struct daemon_state *d,
                               double began_ms) {
   bool is_current = !d->outdated && (!is(absence, "probe") || (double)d->received_ms >= began_ms);
-  bool has_end = is_current && (is_failure(d->state) || !strcmp(d->state, "stopping"));
+  bool has_end = is_current && (is_failure(d->state) || d->state == DAEMON_STOPPING);
   for (const struct record *r = all->items; r < all->items + all->n; r++) {
     if (r->time_ms <= absence->time_ms) continue;
     bool is_active = is(r, "started") || is(r, "stood_still") || is(r, "following") || is(r, "caught_up");
@@ -373,7 +373,7 @@ static void add_elections(struct search *s, const struct daemon_state *d) {
   for (const struct record *r = all->items; r && r < all->items + all->n; r++)
     if (is(r, "writable") && find(s, d->id, "writable", term_of(r)) == r)
       add_election(s, &(struct election_records){d, all->items, .writable = r, .term = term_of(r)});
-  if (!strcmp(d->probed, "primary") && d->elected_ms && !find(s, d->id, "writable", d->term))
+  if (d->probed == DAEMON_PRIMARY && d->elected_ms && !find(s, d->id, "writable", d->term))
     (void)add_elected(s, d, d->term, d->elected_ms);
 }
 

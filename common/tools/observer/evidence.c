@@ -100,9 +100,9 @@ static void conclude(struct evidence *e, struct daemon_state *d) {
   // If the launcher is gone, the last reply of a daemon that it has stopped says nothing about the present.
   if (d->row && !row && is_failure(d->state) && !is_failure(d->probed)) d->probed = d->state;
   d->row = row;
-  bool runs = !row || !strcmp(row->state, "running");
-  const char *state = !runs ? row->state : d->peers_see ? d->peers_see : d->probed;
-  if (row && !strcmp(state, "unreachable") && row->started_ms > d->answered_ms) state = "starting";
+  bool runs = !row || row->state == DAEMON_RUNNING;
+  enum daemon_status state = !runs ? row->state : d->peers_see ? d->peers_see : d->probed;
+  if (row && state == DAEMON_UNREACHABLE && row->started_ms > d->answered_ms) state = DAEMON_STARTING;
   d->outdated = row && runs && row->changed_ms > d->sent_ms;
   if (!d->outdated || !d->state) d->state = state;
   d->was_down |= is_failure(d->state);
@@ -159,23 +159,24 @@ static struct daemon_state *find_or_add(struct evidence *e, const char *id) {
   return e->daemons[e->n++] = d;
 }
 
-static void note_state(struct evidence *e, const char *id, const char *kind, const char *state, int64_t at_ms) {
-  bson_t *record = BCON_NEW("state", BCON_UTF8(state), "time", BCON_INT64(at_ms));
+static void note_state(struct evidence *e, const char *id, const char *kind, enum daemon_status state, int64_t at_ms) {
+  bson_t *record = BCON_NEW("state", BCON_UTF8(daemon_status_name(state)), "time", BCON_INT64(at_ms));
   store_record(e, id, "", kind, record);
   bson_destroy(record);
 }
 
 // `sample` describes the daemon, and `event` has the times of the probe.
 static void add_sample(struct evidence *e, struct daemon_state *d, const bson_t *sample, const bson_t *event) {
-  const char *role = keep(e, doc_str(sample, "role", "")), *peers_see = keep(e, doc_str(sample, "peersSee", NULL));
+  enum daemon_status role = daemon_status_parse(doc_str(sample, "role", ""));
+  enum daemon_status peers_see = daemon_status_parse(doc_str(sample, "peersSee", NULL));
   const char *run = keep(e, doc_str(sample, "run", d->run)), *name = doc_str(sample, "name", "");
   int64_t sent_ms = doc_i64(event, "sent", doc_i64(event, "at", 0)), received_ms = doc_i64(event, "received", sent_ms);
-  bool fails = is_probe_failure(role), failed = d->probed && is_probe_failure(d->probed);
+  bool fails = is_probe_failure(role), failed = is_probe_failure(d->probed);
   bool is_new_process = d->run && run != d->run;
   if (sent_ms < d->sent_ms - CLOCK_STEP_MS) forget_times(e);
   d->failed_ms = fails ? doc_i64(sample, "failed", received_ms) : 0;
   bool has_returned = failed && (!fails || doc_i64(sample, "answered", 0) > d->received_ms);
-  if (has_returned) note_state(e, d->id, "probe", "unknown", d->received_ms);
+  if (has_returned) note_state(e, d->id, "probe", DAEMON_UNKNOWN, d->received_ms);
   if (fails && (!failed || has_returned)) note_state(e, d->id, "probe", role, d->failed_ms);
   if (d->probed && (role != d->probed || peers_see != d->peers_see || is_new_process))
     note_change(e, d, fails && !failed ? d->failed_ms : received_ms);
@@ -206,14 +207,14 @@ static void add_member(struct evidence *e, const bson_t *event) {
   d->replica_set = keep(e, doc_str(event, "replicaSet", d->set));
   d->mismatch = keep(e, doc_str(event, "mismatch", NULL));
   d->votes = doc_bool(event, "votes", true);
-  d->arbiter = doc_bool(event, "arbiter", !strcmp(d->probed, "arbiter"));
+  d->arbiter = doc_bool(event, "arbiter", d->probed == DAEMON_ARBITER);
   d->passive = doc_bool(event, "passive", d->arbiter);
   d->lag_seconds = doc_i64(event, "lag", 0);
-  if (!strcmp(d->probed, "primary") && d->term && (!d->replied_as_primary || d->term != doc_i64(event, "term", 0)))
+  if (d->probed == DAEMON_PRIMARY && d->term && (!d->replied_as_primary || d->term != doc_i64(event, "term", 0)))
     d->elected_ms = d->received_ms;
   d->term = doc_i64(event, "term", d->term);
   d->unconfirmed = doc_bool(event, "unconfirmed", false);
-  if (!is_failure(d->probed)) d->replied_as_primary = !strcmp(d->probed, "primary");
+  if (!is_failure(d->probed)) d->replied_as_primary = d->probed == DAEMON_PRIMARY;
 }
 
 static struct daemon_state *add_router(struct evidence *e, const char *id, const bson_t *sample, const bson_t *event) {
@@ -249,7 +250,7 @@ static void add_fault_record(struct evidence *e, const bson_t *event) {
   e->latest_ms = at_ms;
   set_faults(e, d, fields_override(a, d->faults, &fields), at_ms);
   if (!doc_bool(&fields, "isolated", false)) return;
-  d->probed = keep(e, "cut off");
+  d->probed = DAEMON_CUT_OFF;
   note_change(e, d, at_ms);
   conclude(e, d);
 }
@@ -275,14 +276,14 @@ static void update_row(struct evidence *e, const bson_t *doc, const char *const 
     row->cut_from = arena_bson(e->arena);
     row->timers = arena_bson(e->arena);
   }
-  const char *state = keep(e, doc_str(doc, f[2], ""));
+  enum daemon_status state = daemon_status_parse(doc_str(doc, f[2], ""));
   int64_t pid = doc_i64(doc, f[4], 0);
   int64_t changed_ms = row->state ? when.latest_ms : when.earliest_ms;
   if (state != row->state || pid != row->pid) {
     if (row->state && !when.earliest_ms) // The record of this change is missing.
-      note_state(e, doc_str(doc, f[0], ""), "process", "unknown", BSON_MAX(e->launcher_ms, row->since.latest_ms));
+      note_state(e, doc_str(doc, f[0], ""), "process", DAEMON_UNKNOWN, BSON_MAX(e->launcher_ms, row->since.latest_ms));
     row->resumed = doc_bool(doc, "resumed", false);
-    row->since = (struct span){row->resumed && strcmp(state, "running") != 0 ? 0 : when.earliest_ms, when.latest_ms};
+    row->since = (struct span){row->resumed && state != DAEMON_RUNNING ? 0 : when.earliest_ms, when.latest_ms};
     row->changed_ms = changed_ms;
   }
   if (pid && pid != row->pid) row->started_ms = changed_ms;
@@ -397,7 +398,8 @@ void evidence_add_roster(struct evidence *e, const struct roster *r, int64_t now
   for (size_t i = 0; i < r->all.n; i++) {
     const struct roster_daemon *d = r->all.items[i];
     const struct daemon_list peers = roster_cut_from(r, d);
-    const char *role = d->responds || is_failure(d->state) ? d->state : "ended"; // It is about to stop.
+    const char *role =
+        daemon_status_name(d->responds || is_failure(d->state) ? d->state : DAEMON_ENDED); // It is about to stop.
     struct bson_array ids = {.bson = arena_bson(r->arena)};
     bson_t *sample = arena_bson(r->arena);
     for (size_t k = 0; k < peers.n; k++) bson_array_add_str(&ids, peers.items[k]->id);

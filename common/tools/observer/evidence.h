@@ -25,10 +25,10 @@ struct span {
 // The launcher's last word about one of its daemons.
 struct launcher_row {
   const char *name;
-  const char *state; // "running", "paused", "cut off", "stopping", "killed", "ended" or "not started"
-  int64_t pid;       // 0 if it is not running
-  bool died;         // nobody had requested its exit
-  bool resumed;      // the state has followed a pause, which can have hidden its beginning
+  enum daemon_status state; // stopping, cut off, or one that only a launcher knows
+  int64_t pid;              // 0 if it is not running
+  bool died;                // nobody had requested its exit
+  bool resumed;             // the state has followed a pause, which can have hidden its beginning
   bson_t *cut_from, *timers;
   struct span since; // of the state and the pid
   // The latest times of the last change of both, of the start of the process, and of the last change of its cuts. Each is 0 if
@@ -65,12 +65,12 @@ struct daemon_state {
   bool removed; // it no longer belongs to the cluster
 
   // The last probe, and the fields of the last reply:
-  const char *probed;    // a role, or "unreachable" or "unresponsive"
-  const char *peers_see; // its role if only the other members reach it, and otherwise NULL
-  const char *mismatch;  // the reason if it does not belong to the cluster, and otherwise NULL
-  const char *run;       // identifies the process; NULL before the first reply
-  bson_t *faults;        // the fields of faults_copy_all()
-  bson_t *links;         // as in struct roster_daemon
+  enum daemon_status probed;
+  enum daemon_status peers_see; // its role if only the other members reach it, and otherwise unknown
+  const char *mismatch;         // the reason if it does not belong to the cluster, and otherwise NULL
+  const char *run;              // identifies the process; NULL before the first reply
+  bson_t *faults;               // the fields of faults_copy_all()
+  bson_t *links;                // as in struct roster_daemon
   int64_t term, lag_seconds;
   bool replied_as_primary, unconfirmed;
   int64_t sent_ms, received_ms; // of the probe
@@ -85,7 +85,7 @@ struct daemon_state {
   const struct launcher_row *row; // NULL unless a launcher has started it
 
   // The conclusions from both:
-  const char *state;
+  enum daemon_status state;
   bool outdated; // the launcher has resumed, reconnected or started it since the probe, so `state` is the former one
   bool was_down; // `state` has been a failure at some time
   int64_t changed_ms; // the first observation of all that health_judge() reads, or 0 if it has never changed
@@ -153,10 +153,6 @@ bson_t *evidence_hold(struct arena *a, const struct evidence *e);
 // Returns true if the set has a primary that the router cannot reach, although the router is on the network. `router` may be NULL.
 bool router_misses(const struct evidence *e, const struct daemon_state *router, const char *set);
 
-// Returns true for a state in which a daemon does not serve, such as "killed" or "cut off".
-bool is_failure(const char *state);
-// Returns true for a failure whose cause is unknown.
-bool is_probe_failure(const char *state);
 // Returns true if the daemon has answered the last probe, and the launcher has not stopped it since.
 bool daemon_reports(const struct daemon_state *d);
 // Returns true if `shardlet cut --from` has cut the link between the two daemons.

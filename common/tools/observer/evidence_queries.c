@@ -16,19 +16,6 @@ bool evidence_is_blind(const struct evidence *e) {
 
 // --- daemons ---
 
-bool is_probe_failure(const char *state) {
-  return !strcmp(state, "unreachable") || !strcmp(state, "unresponsive");
-}
-
-static bool is_halted(const char *state) {
-  return !strcmp(state, "killed") || !strcmp(state, "ended") || !strcmp(state, "paused") ||
-         !strcmp(state, "not started");
-}
-
-bool is_failure(const char *state) {
-  return is_probe_failure(state) || is_halted(state) || !strcmp(state, "cut off");
-}
-
 bool daemon_reports(const struct daemon_state *d) {
   return !d->removed && !d->outdated && !is_probe_failure(d->probed) && !is_halted(d->state);
 }
@@ -59,7 +46,7 @@ static void add_timers(struct arena *a, const struct evidence *e, const bson_t *
   for (bson_t timer; array_next_doc(&r, &timer);) {
     const char *from = doc_str(&timer, "from", NULL), *fault = doc_str(&timer, "fault", "");
     bool is_copy = from && (!strcmp(fault, "kill") || !strcmp(fault, "pause"));
-    if (d ? !is_copy || strcmp(from, d->id) != 0 || (*fault == 'p') != !strcmp(d->state, "unresponsive") : is_copy)
+    if (d ? !is_copy || strcmp(from, d->id) != 0 || (*fault == 'p') != (d->state == DAEMON_UNRESPONSIVE) : is_copy)
       continue;
     bson_t *named = DOC_WITHOUT(a, &timer, "from"); // A daemon knows its peers only by their ids.
     if (from && !is_copy) BCON_APPEND(named, "from", BCON_UTF8(evidence_name(e, from, from)));
@@ -179,7 +166,7 @@ struct roster *evidence_roster(struct arena *a, const struct evidence *e, const 
     struct daemon_state *d = e->daemons[i];
     bool died = d->row && d->row->died;
     if ((d->removed && (set || !died)) || (set && d->is_router)) continue;
-    if (set && strcmp(d->set, set) != 0 && (!with_primaries || strcmp(d->state, "primary") != 0)) continue;
+    if (set && strcmp(d->set, set) != 0 && (!with_primaries || d->state != DAEMON_PRIMARY)) continue;
     struct roster_daemon *m = arena_alloc(a, sizeof *m);
     *m = (struct roster_daemon){
         .name = d->name,
@@ -213,7 +200,7 @@ const struct daemon_state *evidence_primary(const struct evidence *e, const char
   const struct daemon_state *best = NULL;
   for (size_t i = 0; i < e->n; i++) {
     const struct daemon_state *d = e->daemons[i];
-    if (d->removed || strcmp(d->state, "primary") != 0 || strcmp(d->set, set) != 0) continue;
+    if (d->removed || d->state != DAEMON_PRIMARY || strcmp(d->set, set) != 0) continue;
     if (!best || known_term(d) > known_term(best)) best = d;
   }
   return best;
@@ -230,6 +217,6 @@ bool router_misses(const struct evidence *e, const struct daemon_state *router, 
   const struct daemon_state *primary = router ? evidence_primary(e, set) : NULL;
   if (!primary || is_failure(router->state)) return false;
   if (daemons_are_cut(router, primary)) return true;
-  if (router == e->observer) return primary->peers_see != NULL;
+  if (router == e->observer) return primary->peers_see != DAEMON_UNKNOWN;
   return link_report_lists(router->faults, "unreached", primary->id) && !doubts_report(router, primary);
 }

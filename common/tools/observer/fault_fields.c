@@ -6,10 +6,10 @@
 #include "common/tools/control/list_text.h"
 
 // A paused process keeps its faults. Its links can be repaired meanwhile, so only their other ends report them.
-void faults_keep(bson_t **kept, const bson_t *reply, const char *failure) {
+void faults_keep(bson_t **kept, const bson_t *reply, enum daemon_status failure) {
   bson_t *before = *kept;
   *kept = reply ? bson_copy(reply) : bson_new();
-  if (!reply && before && !strcmp(failure, "unresponsive"))
+  if (!reply && before && failure == DAEMON_UNRESPONSIVE)
     bson_copy_to_excluding_noinit(before, *kept, "cutFrom", "isolated", NULL);
   bson_destroy(before);
 }

@@ -3,10 +3,11 @@
 #define SHARDLET_OBSERVER_FAULT_FIELDS_H
 
 #include "common/bson/doc.h"
+#include "common/tools/control/daemon_status.h"
 
 // Updates *kept, which the caller owns, with a daemon's reply to _shardletFaults. If `reply` is NULL, *kept retains only
 // the faults that outlast the `failure` of the probe.
-void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
+void faults_keep(bson_t **kept, const bson_t *reply, enum daemon_status failure);
 // Copies one field, unless it is missing, false, 0 or empty.
 void fault_copy(const bson_t *faults, const char *field, bson_t *to);
 // Copies the fields of a row of `status --json` that the daemon itself reports (see also probe.h).

@@ -16,8 +16,8 @@ static bool set_is_healthy(const struct member_watch *m) {
   bool has_primary = false;
   for (const struct member_watch *p = m->list->first; p; p = p->next) {
     if (!p->wanted || !p->role || strcmp(p->set, m->set) != 0) continue;
-    if (!p->replies || !strcmp(p->role, "cut off")) return false;
-    has_primary |= !strcmp(p->role, "primary");
+    if (!p->replies || p->role == DAEMON_CUT_OFF) return false;
+    has_primary |= p->role == DAEMON_PRIMARY;
   }
   return has_primary;
 }
@@ -25,7 +25,7 @@ static bool set_is_healthy(const struct member_watch *m) {
 static bool is_due(const struct member_watch *m, int64_t now_ms) {
   const struct member_history *h = &m->history;
   if (h->rejected_ms) return now_ms - h->rejected_ms >= REJECTED_MS;
-  if (!h->role || strcmp(h->role, m->role) != 0 || h->term != doc_i64(m->status, "term", 0)) return true;
+  if (h->role != m->role || h->term != doc_i64(m->status, "term", 0)) return true;
   return now_ms >= h->due_ms || !set_is_healthy(m);
 }
 
@@ -62,7 +62,7 @@ void member_fetch_history(struct operation *op, struct member_watch *m) {
   const struct observer *o = m->list->observer;
   struct member_history *h = &m->history;
   if (!m->replies) {
-    h->role = NULL;
+    h->role = DAEMON_UNKNOWN;
     h->rejected_ms = 0; // Another process may reply next.
   }
   if (!o->publish || !m->replies || !m->status) return;

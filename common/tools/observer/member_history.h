@@ -10,7 +10,7 @@ struct member_watch;
 // It starts as zero. The times are in loop_now_ms() time.
 struct member_history {
   struct history_cursor cursor;
-  const char *role; // the member's role and term at the last fetch; the role is NULL after a failed probe
+  enum daemon_status role; // the member's role and term at the last fetch; the role is unknown after a failed probe
   int64_t term;
   int64_t due_ms;      // the time of the next fetch if nothing happens
   int64_t rejected_ms; // the time at which the running process has rejected the command, or 0

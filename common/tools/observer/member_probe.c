@@ -34,7 +34,7 @@ static struct own_row own_row(const bson_t *status) {
 }
 
 static bool is_primary(const struct member_watch *m) {
-  return !strcmp(m->role, "primary");
+  return m->role == DAEMON_PRIMARY;
 }
 
 bool member_is_better_informed(const struct member_watch *a, const struct member_watch *b) {
@@ -109,7 +109,7 @@ static struct probe_result ask(struct operation *op, const struct member_watch *
   target.was_connected = m->replies && m->match == CLUSTER_ACCEPTED;
   struct probe_result p = probe_daemon(op, &target);
   // Connections can time out while a member returns, for example to its container's former address. It is not frozen.
-  if (!p.responds && m->role && !strcmp(m->role, "unreachable")) p.state = m->role;
+  if (!p.responds && m->role == DAEMON_UNREACHABLE) p.state = m->role;
   return p;
 }
 
@@ -127,7 +127,7 @@ static void check_cluster(struct member_watch *m) {
   m->mismatched = m->match == CLUSTER_FOREIGN || (m->match == CLUSTER_MISSING && (is_primary(m) || set_is_empty(m)));
   m->mismatched |= m->status && strcmp(doc_str(m->status, "set", ""), m->replica_set) != 0;
   if (!m->mismatched) return;
-  m->role = "other";
+  m->role = DAEMON_OTHER;
   bson_destroy(m->status);
   bson_destroy(m->config);
   m->status = m->config = NULL;
@@ -180,7 +180,7 @@ static const char *mismatch_text(struct arena *a, const struct member_watch *m) 
 
 // Returns the time at which a peer last heard from the member, and sets *role to the role that it saw. Returns 0 if no
 // peer has heard from it recently. A silent member counts as healthy until the election timeout.
-static int64_t last_heard_by_peers(const struct member_watch *m, const char **role) {
+static int64_t last_heard_by_peers(const struct member_watch *m, enum daemon_status *role) {
   int64_t heard_ms = 0;
   bson_t row;
   for (const struct member_watch *p = m->list->first; p; p = p->next) {
@@ -189,19 +189,19 @@ static int64_t last_heard_by_peers(const struct member_watch *m, const char **ro
     int64_t silent_ms = reply_date(p->status, "date") - reply_date(&row, "lastHeartbeatRecv");
     if (silent_ms >= HEARD_MS || p->probed_ms - silent_ms <= heard_ms) continue;
     heard_ms = p->probed_ms - silent_ms;
-    *role = member_role_name(doc_i64(&row, "state", 0));
+    *role = member_role(doc_i64(&row, "state", 0));
   }
   return heard_ms;
 }
 
 // Only a heartbeat from after the failure shows that the member still runs.
-static const char *role_seen_by_peers(const struct member_watch *m) {
-  const char *role = NULL;
-  return last_heard_by_peers(m, &role) > m->failed_ms ? role : NULL;
+static enum daemon_status role_seen_by_peers(const struct member_watch *m) {
+  enum daemon_status role = DAEMON_UNKNOWN;
+  return last_heard_by_peers(m, &role) > m->failed_ms ? role : DAEMON_UNKNOWN;
 }
 
 void member_await_peers(struct operation *op, const struct member_watch *m) {
-  const char *role;
+  enum daemon_status role;
   while (loop_now_ms(op->loop) < m->failed_ms + HEARD_MS && op_sleep(op, PROBE_POLL_MS, NULL)) {
     int64_t heard_ms = last_heard_by_peers(m, &role);
     bool is_first_round = !m->published.keyframe && !member_best_of_set(m);
@@ -218,14 +218,15 @@ bool member_is_in_transition(struct member_watch *m) {
   else if (!m->doubted_ms)
     m->doubted_ms = now_ms;
   // Lost packets can make one probe time out, so a second one must confirm the failure.
-  bool has_timed_out = strcmp(m->role, "unreachable") != 0 && !m->was_silent;
+  bool has_timed_out = m->role != DAEMON_UNREACHABLE && !m->was_silent;
   return m->doubted_ms && now_ms - m->doubted_ms < (has_timed_out ? PROBE_SILENT_MS : TRANSITION_MS);
 }
 
 void member_publish(struct arena *a, struct member_watch *m) {
-  const char *seen = m->replies ? NULL : role_seen_by_peers(m);
-  bson_t *fields = ARENA_BCON(a, "set", BCON_UTF8(m->set), "name", BCON_UTF8(m->name), "host", BCON_UTF8(m->host),
-                              "local", BCON_BOOL(is_local(m->list->observer, m->host)), "role", BCON_UTF8(m->role));
+  enum daemon_status seen = m->replies ? DAEMON_UNKNOWN : role_seen_by_peers(m);
+  bson_t *fields =
+      ARENA_BCON(a, "set", BCON_UTF8(m->set), "name", BCON_UTF8(m->name), "host", BCON_UTF8(m->host), "local",
+                 BCON_BOOL(is_local(m->list->observer, m->host)), "role", BCON_UTF8(daemon_status_name(m->role)));
   if (strcmp(m->set, m->replica_set) != 0) BSON_APPEND_UTF8(fields, "replicaSet", m->replica_set);
   append_configuration(m, fields);
   BSON_APPEND_INT64(fields, "lag", m->replies ? m->lag_seconds : 0);
@@ -235,7 +236,7 @@ void member_publish(struct arena *a, struct member_watch *m) {
   if (m->replies && m->status && doc_bool(m->status, "unconfirmedPrimary", false))
     BSON_APPEND_BOOL(fields, "unconfirmed", true);
   probe_times_append(&m->times, fields);
-  if (seen) BSON_APPEND_UTF8(fields, "peersSee", seen);
+  if (seen) BSON_APPEND_UTF8(fields, "peersSee", daemon_status_name(seen));
   if (m->replies && m->mismatched) BCON_APPEND(fields, "mismatch", BCON_UTF8(mismatch_text(a, m)));
   const bson_t *links = m->replies ? link_report_new(a, m->status) : NULL;
   if (links) BSON_APPEND_DOCUMENT(fields, "links", links);

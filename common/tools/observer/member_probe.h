@@ -26,7 +26,7 @@ struct member_watch {
   struct operation *op;    // NULL after its fiber has ended
   char *replica_set;       // `set` is the name of the shard instead, or "config"
   char *set, *name, *host; // name: see member_name()
-  const char *role;        // NULL before the first probe
+  enum daemon_status role; // unknown before the first probe
   bool replies, wanted;
   bool was_silent;         // since its last reply, there was a time at which its peers did not hear from it either
   bson_t *status, *config; // its last results of replSetGetStatus and replSetGetConfig, or NULL

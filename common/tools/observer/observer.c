@@ -11,7 +11,7 @@
 enum { CLOCK_ERROR_MS = 20 }; // another reader can put the launcher's records slightly later
 
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
-                             const bson_t *body, const char **failure) {
+                             const bson_t *body, enum daemon_status *failure) {
   struct probe_target target = {
       .id = id, .is_router = is_router, .timeout_ms = PROBE_SILENT_MS, .call = o->call, .ctx = o->ctx};
   return probe_send(op, &target, body, failure);

@@ -39,7 +39,7 @@ struct observer {
 
 // Works like probe_send(), with the observer's connections and time limit.
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
-                             const bson_t *body, const char **failure);
+                             const bson_t *body, enum daemon_status *failure);
 // Returns the times of a call that began at `sent_us` of clock_mono_us() and has just ended.
 struct span observer_span_since(int64_t sent_us);
 // Stores an event in the evidence, and publishes it.

@@ -58,7 +58,7 @@ static bool has_id(const bson_t *config, int64_t id) {
   for (size_t i = 0; i < m->set->n_external; i++)
     voters -= m->set->external[i].silent && !m->set->external[i].facts.nonvoting;
   *done =
-      doc_i64(status, "votingMembersCount", 0) >= voters && (m == primary || !strcmp(member_state(op, m), "secondary"));
+      doc_i64(status, "votingMembersCount", 0) >= voters && (m == primary || member_state(op, m) == DAEMON_SECONDARY);
   return true;
 }
 

@@ -7,7 +7,6 @@
 #include "common/net/remote/control.h"
 #include "common/tools/control/health.h"
 #include "common/tools/control/link_report.h"
-#include "common/tools/observer/evidence.h"
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
@@ -38,26 +37,26 @@ static bool is_of_other_set(const struct member *m, const struct member_replies 
 
 // Probes the daemon, and corrects its state with the launcher's knowledge of the process. Always sets `replies.faults`.
 static struct probe_result examine(struct operation *op, struct member *m) {
-  static const struct probe_result absent = {.state = "unreachable"};
+  static const struct probe_result absent = {.state = DAEMON_UNREACHABLE};
   const pid_t pid = m->pid;
-  const char *before = process_condition(m);
+  enum daemon_status before = process_condition(m);
   struct probe_target target = {.id = m->host,
                                 .is_router = is_router(m),
                                 .timeout_ms = REPLY_MS,
                                 .config_version = m->set->config_version,
                                 .call = call_daemon};
-  bool may_reply = !before || (pid && strcmp(before, "paused") != 0);
+  bool may_reply = !before || (pid && before != DAEMON_PAUSED);
   struct probe_result p = may_reply ? probe_daemon(op, &target) : absent;
   if (is_of_other_set(m, &p.replies)) p = absent;
   if (p.responds)
     m->probed_pid = pid;
   else
     p.replies.faults = arena_bson(op->arena);
-  const char *condition = before || p.responds ? before : process_condition(m);
+  enum daemon_status condition = before || p.responds ? before : process_condition(m);
   if (condition)
     p.state = condition;
   else if (!p.responds && m->probed_pid != m->pid)
-    p.state = "starting";
+    p.state = DAEMON_STARTING;
   m->silent = !p.responds || p.isolated;
   m->cluster = (struct cluster_id){0};
   if (is_router(m)) return p;
@@ -69,12 +68,12 @@ static struct probe_result examine(struct operation *op, struct member *m) {
   return p;
 }
 
-const char *member_state(struct operation *op, struct member *m) {
+enum daemon_status member_state(struct operation *op, struct member *m) {
   return examine(op, m).state;
 }
 
-bool member_is_unready(const struct member *m, const char *state) {
-  return !strcmp(state, "starting") || !strcmp(state, "recovering") || (!m->external && is_probe_failure(state));
+bool member_is_unready(const struct member *m, enum daemon_status state) {
+  return state == DAEMON_STARTING || state == DAEMON_RECOVERING || (!m->external && is_probe_failure(state));
 }
 
 // --- rosters ---
@@ -91,13 +90,13 @@ static struct member_facts facts_of(const struct member *m) {
 
 static void add_daemon(struct roster *r, struct member *m) {
   struct roster_daemon *d = arena_alloc(r->arena, sizeof *d);
-  const char *condition = process_condition(m);
+  enum daemon_status condition = process_condition(m);
   *d = (struct roster_daemon){
       .name = m->name,
       .id = m->host,
       .alias = advertising_address(r->arena, m),
       .set = m->set->name,
-      .state = condition ? condition : "starting",
+      .state = condition ? condition : DAEMON_STARTING,
       .is_router = is_router(m),
       .is_config = m->set->kind == SET_OF_CONFIG_SERVERS,
       .member = facts_of(m),
@@ -107,7 +106,7 @@ static void add_daemon(struct roster *r, struct member *m) {
       .external = m->external,
       .source = m,
   };
-  d->silent = daemon_is(d, "paused");
+  d->silent = daemon_is(d, DAEMON_PAUSED);
   bool is_leaving = m->stop_signal && m->kill_requested; // The outcome of `kill --clean` must not count on its vote.
   d->responds = m->external ? !m->silent : m->pid && !d->silent && !is_leaving;
   daemon_list_add(r->arena, &r->all, d);

@@ -9,11 +9,10 @@
 struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *only);
 // Returns the same with the daemons' current states, in op's arena. If `only` is NULL, also updates each set->leader.
 struct roster *fleet_look(struct operation *op, struct fleet *f, const struct set *only);
-// Returns a state of probe_daemon(), or "paused", "killed", "ended", "stopping" or "not started". A process that has never
-// replied is "starting".
-const char *member_state(struct operation *op, struct member *m);
+// Returns the state of process_condition() or else of probe_daemon(). A process that has never replied is starting.
+enum daemon_status member_state(struct operation *op, struct member *m);
 // Returns true if the state means that the daemon runs without a fault, but does not serve yet. Does not yield.
-bool member_is_unready(const struct member *m, const char *state);
+bool member_is_unready(const struct member *m, enum daemon_status state);
 // Returns the current primary of a set, which may be an external member. Returns NULL if the set has none. A primary
 // that is cut from the majority does not count, because it is about to step down.
 struct member *set_leader(struct operation *op, struct fleet *f, struct set *set);

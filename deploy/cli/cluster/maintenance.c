@@ -19,8 +19,8 @@
 
 enum { READY_MS = 60000, CURSORS_MS = 3000, REDISCOVERY_MS = 1000, POLL_MS = 20 };
 
-static bool is_in_state(struct operation *op, struct member *m, const char *state) {
-  return !strcmp(member_state(op, m), state);
+static bool is_in_state(struct operation *op, struct member *m, enum daemon_status state) {
+  return member_state(op, m) == state;
 }
 
 static bool has_cursors(struct operation *op, const struct member *m) {
@@ -33,7 +33,7 @@ static bool has_cursors(struct operation *op, const struct member *m) {
 
 // Moves the clients off a primary. Its cursors survive the step-down but not the restart, so they get time to finish.
 [[nodiscard]] static bool relieve(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
-  if (!is_in_state(op, m, "primary")) return true;
+  if (!is_in_state(op, m, DAEMON_PRIMARY)) return true;
   struct controller c = fleet_controller(op, f);
   const struct roster_daemon *primary = election_primary(c.roster, m->set->name);
   struct election outcome;
@@ -90,7 +90,7 @@ static void add_in_order(struct operation *op, struct set *set, const struct tar
     if (asked->members[i]->set == set) order->members[order->n++] = asked->members[i];
   for (size_t i = first; i + 1 < order->n; i++) {
     struct member *m = order->members[i];
-    if (!is_in_state(op, m, "primary")) continue;
+    if (!is_in_state(op, m, DAEMON_PRIMARY)) continue;
     memmove(&order->members[i], &order->members[i + 1], (order->n - i - 1) * sizeof *order->members);
     order->members[order->n - 1] = m;
     return;

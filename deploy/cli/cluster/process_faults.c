@@ -274,7 +274,7 @@ static const char *quiescing_text(struct operation *op, const struct action *x) 
   const struct roster *r = fleet_look(op, x->fleet, NULL);
   struct daemon_list found = {0};
   for (size_t i = 0; i < r->all.n; i++)
-    if (daemon_is(r->all.items[i], "stopping") && contains(&x->asked, r->all.items[i]->source))
+    if (daemon_is(r->all.items[i], DAEMON_STOPPING) && contains(&x->asked, r->all.items[i]->source))
       daemon_list_add(op->arena, &found, r->all.items[i]);
   if (!found.n) return NULL;
   return arena_printf(op->arena, "%s %s shutting down. Repeat this command after %s exited.",

@@ -12,14 +12,14 @@
 
 static struct record_ring ring;
 
-const char *process_condition(const struct member *m) {
+enum daemon_status process_condition(const struct member *m) {
   if (!m->pid && !m->external) {
-    if (m->how == -1) return "not started";
-    return WIFSIGNALED(m->how) && WTERMSIG(m->how) == SIGKILL ? "killed" : "ended";
+    if (m->how == -1) return DAEMON_NOT_STARTED;
+    return WIFSIGNALED(m->how) && WTERMSIG(m->how) == SIGKILL ? DAEMON_KILLED : DAEMON_ENDED;
   }
-  if (member_paused(m)) return "paused";
-  if (m->stop_signal) return "stopping";
-  return m->cut ? "cut off" : NULL;
+  if (member_paused(m)) return DAEMON_PAUSED;
+  if (m->stop_signal) return DAEMON_STOPPING;
+  return m->cut ? DAEMON_CUT_OFF : DAEMON_UNKNOWN;
 }
 
 void process_records_expect(struct member *m) {
@@ -28,14 +28,14 @@ void process_records_expect(struct member *m) {
 
 static bson_t *describe(struct arena *a, const struct member *m) {
   const struct fleet *f = m->set->fleet;
-  const char *condition = process_condition(m);
+  enum daemon_status condition = process_condition(m);
   struct bson_array peers = {.bson = arena_bson(a)};
   bson_t *row = arena_bson(a);
   for (size_t i = 0; f->n_cut_links && i < f->n; i++)
     if (members_are_cut(m, &f->members[i])) bson_array_add_str(&peers, f->members[i].name);
   BCON_APPEND(row, "host", BCON_UTF8(m->configured_as && !m->removed ? m->configured_as : m->host), "name",
-              BCON_UTF8(m->name), "state", BCON_UTF8(condition ? condition : "running"), "cutFrom",
-              BCON_ARRAY(peers.bson), "pid", BCON_INT64(m->pid));
+              BCON_UTF8(m->name), "state", BCON_UTF8(daemon_status_name(condition ? condition : DAEMON_RUNNING)),
+              "cutFrom", BCON_ARRAY(peers.bson), "pid", BCON_INT64(m->pid));
   fault_timers_append(a, m, NULL, row);
   if (!doc_has(row, "timers")) BSON_APPEND_ARRAY(row, "timers", arena_bson(a));
   BSON_APPEND_BOOL(row, "failed", m->failed);

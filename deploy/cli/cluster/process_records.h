@@ -4,8 +4,8 @@
 
 #include "deploy/cli/cluster/fleet.h"
 
-// Returns "paused", "killed", "ended", "stopping", "cut off" or "not started", or NULL if only the daemon knows its state.
-const char *process_condition(const struct member *m);
+// Returns the state of the process, or DAEMON_UNKNOWN if only the daemon knows it.
+enum daemon_status process_condition(const struct member *m);
 // Notes that the launcher is about to start or signal the daemon. Its next change gets this time.
 void process_records_expect(struct member *m);
 // Adds a record for each daemon whose process, cuts or timers have changed.

@@ -19,7 +19,7 @@ enum {
 };
 
 static bool serves_reads(const struct roster_daemon *d) {
-  return daemon_is(d, "primary") || daemon_is(d, "secondary");
+  return daemon_is(d, DAEMON_PRIMARY) || daemon_is(d, DAEMON_SECONDARY);
 }
 
 static bool is_unready(const struct roster_daemon *d) {

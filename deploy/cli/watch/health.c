@@ -38,7 +38,7 @@ const char *writer_cut_text(struct arena *a, const struct daemon_state *d) {
 static bool serves_clients(const struct evidence *p, const struct daemon_state *router) {
   bson_t cut;
   if (!router) return true;
-  return !strcmp(router->state, "router") && !find_writer_cut(router, &cut) &&
+  return router->state == DAEMON_ROUTER && !find_writer_cut(router, &cut) &&
          !(router == p->observer && evidence_is_blind(p));
 }
 
@@ -78,7 +78,7 @@ const char *observer_fault_text(struct arena *a, const struct evidence *p) {
   struct bson_array sets = {.bson = arena_bson(a)};
   if (!router) return NULL;
   if (evidence_is_blind(p)) return arena_printf(a, "%s reaches no other daemon", router->name);
-  if (!strcmp(router->state, "cut off")) return arena_printf(a, "%s is cut off the network", router->name);
+  if (router->state == DAEMON_CUT_OFF) return arena_printf(a, "%s is cut off the network", router->name);
   for (size_t i = 0; i < p->n; i++)
     if (evidence_starts_set(p, i) && router_misses(p, router, p->daemons[i]->set))
       bson_array_add_str(&sets, set_text(p->daemons[i]->set));

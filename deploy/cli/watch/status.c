@@ -88,7 +88,7 @@ static const bson_t *member_row(struct arena *a, const struct status *s, const s
   bool is_known = d == e->observer || !evidence_is_blind(e);
   bson_t *row = ARENA_BCON(a, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host",
                            BCON_UTF8(d == e->observer ? observer_address(s) : d->host), "state",
-                           BCON_UTF8(is_known ? d->state : "unknown"));
+                           BCON_UTF8(daemon_status_name(is_known ? d->state : DAEMON_UNKNOWN)));
   if (!strcmp(d->set, CONFIG_SET)) BSON_APPEND_UTF8(row, "replicaSet", d->replica_set);
   if (!is_known) return row;
   if (d->term) BSON_APPEND_INT64(row, "term", d->term);
@@ -106,7 +106,7 @@ static const bson_t *describe(struct arena *a, struct status *s) {
   bool lacks_router = false;
   for (size_t i = 0; i < e->n; i++) {
     if (!e->daemons[i]->removed) bson_array_add(&members, member_row(a, s, e->daemons[i]));
-    lacks_router |= e->daemons[i]->is_router && !strcmp(e->daemons[i]->state, "unreachable");
+    lacks_router |= e->daemons[i]->is_router && e->daemons[i]->state == DAEMON_UNREACHABLE;
   }
   BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(s->uri), "members", BCON_ARRAY(members.bson));
   if (starting) bson_array_add_str(&s->notes, starting);

@@ -51,7 +51,7 @@ static bool note_routers(struct arena *a, const struct evidence *e, const struct
   bool any_runs = false, any_serves = false;
   for (size_t i = 0; i < e->n; i++) {
     const struct daemon_state *d = e->daemons[i];
-    bool serves = !strcmp(d->state, "router");
+    bool serves = d->state == DAEMON_ROUTER;
     bson_t cut;
     any_runs |= serves;
     for (struct array_reader r = array_at(d->faults, "clientCuts"); array_next_doc(&r, &cut);)
@@ -92,7 +92,7 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
     if (c->kind == CLAIM_UNREACHABLE && !c->witness->row && !doc_has(c->values, "timed"))
       bson_array_add_str(notes, claim_phrase(a, "note", "unreachable", c->values));
     bool is_lasting_cut = c->kind == CLAIM_CUT && bson_empty(evidence_timers(a, e, c->witness));
-    if (is_lasting_cut && (command = process_repair_command(a, c->witness->name, "cut off")))
+    if (is_lasting_cut && (command = process_repair_command(a, c->witness->name, DAEMON_CUT_OFF)))
       bson_array_add_str(&commands, command);
     if (claim_rules[c->kind].place < IN_NOTES) continue;
     bson_array_add_str(notes, claim_full_text(a, c));

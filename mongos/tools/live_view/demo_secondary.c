@@ -31,8 +31,8 @@ static struct daemon_list discover_members(struct operation *op, const struct tr
   struct daemon_list members = discover_members(op, t);
   for (size_t i = 0; i < members.n; i++) {
     const struct roster_daemon *d = members.items[i];
-    if (daemon_is(d, "primary")) t->primary = d;
-    if (daemon_is(d, "secondary")) *(t->running ? &t->restarted : &t->running) = d;
+    if (daemon_is(d, DAEMON_PRIMARY)) t->primary = d;
+    if (daemon_is(d, DAEMON_SECONDARY)) *(t->running ? &t->restarted : &t->running) = d;
   }
   if (members.n == 3 && t->primary && t->restarted) return true;
   error_set(err, ERR_IllegalOperation,
@@ -69,7 +69,7 @@ static struct daemon_list discover_members(struct operation *op, const struct tr
     if (!op_sleep(op, POLL_MS, err)) return false;
     struct daemon_list members = discover_members(op, t);
     for (size_t i = 0; i < members.n; i++)
-      if (!strcmp(members.items[i]->id, d->id) && daemon_is(members.items[i], "secondary")) return true;
+      if (!strcmp(members.items[i]->id, d->id) && daemon_is(members.items[i], DAEMON_SECONDARY)) return true;
   }
   return error_set(err, ERR_ExceededTimeLimit, "%s has not returned as a secondary. See its log.", d->name);
 }

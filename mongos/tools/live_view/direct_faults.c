@@ -22,7 +22,7 @@ struct direct_fault {
   if (!roster || !target_select(roster, f->id, &targets, err)) return false;
   if (targets.n != 1) return error_set(err, ERR_BadValue, "The action must name one member.");
   const struct roster_daemon *d = targets.items[0];
-  if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s.", d->name, d->state);
+  if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s.", d->name, daemon_status_name(d->state));
   const bson_t *command = stage_halt_command(op->arena, !strcmp(f->action, "kill"), STAGE_OUTAGE_MS), *reply;
   bool sent = false;
   struct remote_command cmd = {

@@ -32,12 +32,12 @@ static void choose_catalog_host(const struct member_list *l, struct view_survey 
   bool all_probed = true;
   for (const struct member_watch *m = l->first; m; m = m->next) {
     if (!m->wanted || strcmp(m->set, "config") != 0) continue;
-    all_probed &= m->role != NULL;
+    all_probed &= m->role != DAEMON_UNKNOWN;
     if (m->replies && m->status && m->match == CLUSTER_ACCEPTED && member_is_better_informed(m, best)) best = m;
   }
   bson_free(s->catalog_host);
   s->catalog_host = best ? bson_strdup(best->host) : NULL;
-  s->config_probed |= all_probed || (best && !strcmp(best->role, "primary"));
+  s->config_probed |= all_probed || (best && best->role == DAEMON_PRIMARY);
 }
 
 // After a reconnection, the state lasts until each failure from the time of the disconnection has been checked again.

@@ -20,8 +20,8 @@ enum {
 };
 
 struct peer {
-  char *name;       // as in config.mongos
-  const char *role; // "router", "stopping", "cut off", or a failure of observer_probe()
+  char *name; // as in config.mongos
+  enum daemon_status role;
   bool replies;
   bool retired;      // its row is from before this router's time, and it has not replied
   int64_t failed_ms; // a time during the first of the probes that have failed since its last reply, or 0
@@ -102,9 +102,9 @@ void watch_own_rejections(struct operation *op, struct view *v) {
 
 // --- the probes ---
 
-static const char *role_of(const bson_t *faults) {
-  if (doc_bool(faults, "isolated", false)) return "cut off";
-  return doc_bool(faults, "quiescing", false) ? "stopping" : "router";
+static enum daemon_status role_of(const bson_t *faults) {
+  if (doc_bool(faults, "isolated", false)) return DAEMON_CUT_OFF;
+  return doc_bool(faults, "quiescing", false) ? DAEMON_STOPPING : DAEMON_ROUTER;
 }
 
 static const bson_t *faults_request(struct arena *a, const struct probe_times *times) {
@@ -123,7 +123,7 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
   BCON_APPEND(body, "_shardletRouterState", BCON_INT32(1), "ns", BCON_UTF8(peers->ns), "after",
               BCON_INT64(p->last_rejection), "history", BCON_DOCUMENT(history_request(op->arena, &p->history)));
   int64_t sent_us = clock_mono_us();
-  p->role = "unreachable";
+  p->role = DAEMON_UNREACHABLE;
   const bson_t *reply = observer_probe(op, &v->survey->observer, p->name, true, body, &p->role), *faults = NULL;
   if (reply && !router_serves_other_cluster(op->arena, replica_set_string(v->rt->config), reply)) {
     if (doc_doc(reply, "history", &doc)) tell_history(v, op->arena, p->name, &doc, sent_us, &p->history);
@@ -138,7 +138,7 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
   }
   p->failed_ms = 0;
   if (doc_has(reply, "config")) p->retired = false;
-  p->role = doc_i64(reply, "code", 0) == ERR_ShutdownInProgress ? "stopping" : role_of(faults);
+  p->role = doc_i64(reply, "code", 0) == ERR_ShutdownInProgress ? DAEMON_STOPPING : role_of(faults);
   p->invalidated = doc_bool(reply, "invalidated", false);
   if (!doc_doc(reply, "version", &doc) || !chunk_version_parse(&doc, &p->version, NULL))
     p->version = chunk_version_unsharded();
@@ -216,10 +216,10 @@ static void find_peers(struct operation *op, struct peers *peers) {
 
 // --- the events ---
 
-static void add_state(struct arena *a, struct bson_array *rows, const char *name, const char *role,
+static void add_state(struct arena *a, struct bson_array *rows, const char *name, enum daemon_status role,
                       const bson_t *faults, const struct probe_times *times) {
   bson_t *row = ARENA_BCON(a, "router", BCON_UTF8(name), "name", BCON_UTF8(short_host(a, name)), "host",
-                           BCON_UTF8(router_address(a, name)), "role", BCON_UTF8(role));
+                           BCON_UTF8(router_address(a, name)), "role", BCON_UTF8(daemon_status_name(role)));
   probe_times_append(times, row);
   faults_copy_all(faults, row);
   bson_array_add(rows, row);
@@ -254,7 +254,7 @@ static void tell_versions(const struct peers *peers) {
   json_text(to, truth->ns);
   buf_printf(to, ",\"routers\":[");
   for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
-    if (p->retired || !strcmp(p->role, "unreachable")) continue;
+    if (p->retired || p->role == DAEMON_UNREACHABLE) continue;
     struct chunk_version version = {0};
     if (p->version.timestamp == truth->collection.timestamp) version = p->version;
     buf_printf(to, "%s[", told++ ? "," : "");

@@ -37,7 +37,7 @@ struct page_actions {
   for (size_t i = 0; i < p->n && via == target; i++) {
     const struct daemon_state *d = p->daemons[i];
     bool is_alike = stage_is_launched(&x->stage, d) == stage_is_launched(&x->stage, target);
-    if (!d->removed && is_alike && (!strcmp(d->state, "primary") || !strcmp(d->state, "secondary"))) via = d;
+    if (!d->removed && is_alike && (d->state == DAEMON_PRIMARY || d->state == DAEMON_SECONDARY)) via = d;
   }
   return stage_call(op, &x->stage, via, "admin", command, &reply, err);
 }

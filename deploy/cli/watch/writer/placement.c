@@ -53,7 +53,7 @@ static bool all_shards_cooperate(const struct evidence *p) {
     if (!set_is_writable(p, p->daemons[i]->set)) return false;
     const struct daemon_state *primary = evidence_primary(p, p->daemons[i]->set);
     for (size_t k = 0; k < p->n; k++)
-      if (!strcmp(p->daemons[k]->state, "primary") && daemons_are_cut(primary, p->daemons[k])) return false;
+      if (p->daemons[k]->state == DAEMON_PRIMARY && daemons_are_cut(primary, p->daemons[k])) return false;
   }
   return true;
 }

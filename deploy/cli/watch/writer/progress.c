@@ -60,13 +60,13 @@ static const char *replication_obstacle(struct arena *a, const struct evidence *
   bool may_hang = (p->realistic || !p->observer) && (!primary || primary->elected_ms >= clock_wall_ms() - waited_ms);
   for (size_t i = 0; may_hang && i < p->n; i++) {
     const struct daemon_state *d = p->daemons[i];
-    bool is_frozen = !strcmp(d->state, "paused") || !strcmp(d->state, "unresponsive");
+    bool is_frozen = d->state == DAEMON_PAUSED || d->state == DAEMON_UNRESPONSIVE;
     if (is_frozen && !strcmp(d->set, set) && d->replied_as_primary && (!recipient || d->term > recipient->term))
       recipient = d;
   }
   if (recipient)
     return arena_printf(a, "%s %s", recipient->name,
-                        !strcmp(recipient->state, "paused") ? "is paused" : "does not respond");
+                        recipient->state == DAEMON_PAUSED ? "is paused" : "does not respond");
   struct set_health h = evidence_health(a, p, set);
   if (!h.majority_awaits.n || !strcmp(set, CONFIG_SET) || (!p->realistic && !h.point.is_on)) return NULL;
   return arena_printf(a, "%s %s", names_text(a, &h.majority_awaits), h.majority_awaits.n > 1 ? "lag" : "lags");

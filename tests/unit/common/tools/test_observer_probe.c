@@ -22,15 +22,15 @@ static bool call(struct operation *op, void *ctx, const char *id, bool is_router
   return control_call(op, id, is_router, command, reply, err);
 }
 
-static bool fails_as(struct operation *op, const char *host, const char *expected) {
+static bool fails_as(struct operation *op, const char *host, enum daemon_status expected) {
   struct observer o = {.call = call};
-  const char *failure = "";
-  return !observer_probe(op, &o, host, false, probe_command(op->arena, "ping"), &failure) && !strcmp(failure, expected);
+  enum daemon_status failure = DAEMON_UNKNOWN;
+  return !observer_probe(op, &o, host, false, probe_command(op->arena, "ping"), &failure) && failure == expected;
 }
 
 static void probe_names(struct operation *op, void *arg) {
-  EXPECT(fails_as(op, "unknown.localhost:1", "unreachable"));
-  EXPECT(fails_as(op, "slow.localhost:1", "unreachable"));
+  EXPECT(fails_as(op, "unknown.localhost:1", DAEMON_UNREACHABLE));
+  EXPECT(fails_as(op, "slow.localhost:1", DAEMON_UNREACHABLE));
   (void)sem_post(&lookup_may_finish);
 }
 
@@ -45,9 +45,9 @@ static void probe_port(struct operation *op, void *arg) {
   socklen_t len = sizeof at;
   EXPECT(!bind(fd, (struct sockaddr *)&at, len) && !getsockname(fd, (struct sockaddr *)&at, &len));
   const char *host = arena_printf(op->arena, "127.0.0.1:%d", ntohs(at.sin_port));
-  EXPECT(fails_as(op, host, "unreachable"));
+  EXPECT(fails_as(op, host, DAEMON_UNREACHABLE));
   EXPECT(!listen(fd, 8));
-  EXPECT(fails_as(op, host, "unresponsive"));
+  EXPECT(fails_as(op, host, DAEMON_UNRESPONSIVE));
 }
 
 static void test_closed_and_silent_port(void **state) {
