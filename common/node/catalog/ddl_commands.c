@@ -231,6 +231,22 @@ static bool asks_for_clustered(const bson_t *body) {
   return true;
 }
 
+// The collection and its indexes are created in separate steps, so a drop can come between them. As on MongoDB, the
+// collection is then created again.
+[[nodiscard]] static bool create_with_indexes(struct request *r, struct ddl *d, const bson_t *specs, bool *created,
+                                              struct create_indexes_result *done, struct error *err) {
+  for (;;) {
+    if (!create_for_indexes(r, d, created, err)) return false;
+    if (r->transaction)
+      return ddl_create_indexes_in(d, transaction_write(r->transaction), request_collection(r, r->ns), specs, done,
+                                   err);
+    if (ddl_create_indexes(d, r->ns, specs, done, err)) return true;
+    if (err->code != ERR_NamespaceNotFound || !op_yield(r->op, err)) return false;
+    *err = (struct error){0};
+    d->is_creation = false;
+  }
+}
+
 [[nodiscard]] static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, struct error *err) {
   const bson_t *specs;
   struct ddl d;
@@ -243,12 +259,9 @@ static bool asks_for_clustered(const bson_t *body) {
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'createIndexes.indexes' is missing but a required field");
   if (!commit_quorum_check(r, err) || !ddl_begin(&d, r, r->ns, err)) return false;
   d.only_if_present = doc_bool(r->body, "$_onlyIfPresent", false);
-  if (!catalog_check_unchanged(r, r->ns, true, err) || !create_for_indexes(r, &d, &created, err)) return false;
   d.builds = builds;
-  bool ok = r->transaction ? ddl_create_indexes_in(&d, transaction_write(r->transaction), request_collection(r, r->ns),
-                                                   specs, &done, err)
-                           : ddl_create_indexes(&d, r->ns, specs, &done, err);
-  if (!ok) return false;
+  if (!catalog_check_unchanged(r, r->ns, true, err) || !create_with_indexes(r, &d, specs, &created, &done, err))
+    return false;
   if (done.built && !builds) {
     node_leave(d.node, d.access);
     if (!commit_quorum_await(r, err)) return false;
