@@ -22,7 +22,7 @@
 enum { CACHE_MAX_ENTRIES = 50000 };
 // The cache looks for dropped databases when it has this many entries more than twice the existing databases.
 enum { CACHE_SPARE_DATABASES = 64 };
-// A refresh is repeated at most this often if its entry is invalidated while it runs.
+// A database's refresh is repeated at most this often if its entry is invalidated while it runs. The last result is then used.
 enum { CACHE_REFRESH_TRIES = 10 };
 // A request waits this long for another one that creates its database. It then tries itself.
 enum { CREATION_WAIT_MS = 100 };
@@ -246,11 +246,7 @@ static bool is_current(const struct collection_entry *e, const struct routing *n
   uint64_t first_shared = first_shared_refresh(&e->refreshes);
   bool ok = true;
   WAITING(op, refresh, "the config servers", .on = ns);
-  for (int tries = 0; ok && (e->routing == NULL || e->invalidated); tries++) {
-    if (tries == CACHE_REFRESH_TRIES) {
-      return error_set(err, ERR_ConflictingOperationInProgress,
-                       "the routing table of %s changed %d times while it was being read", ns, tries);
-    }
+  while (ok && (e->routing == NULL || e->invalidated)) {
     if (!mutex_lock(op, &e->refreshes.mutex, err)) return explain_timeout(ns, err);
     if (e->routing == NULL || e->invalidated)
       ok = begin_refresh(c, &e->refreshes, first_shared, err) && refresh_once(op, c, ns, e, err);

@@ -13,7 +13,8 @@
 #include "mongos/writes/write_error.h"
 
 // A write outside a transaction would wait for the holder of its document. The internal transaction fails on such a
-// conflict instead, so the router imitates the wait by retrying with pauses.
+// conflict instead, so the router imitates the wait by retrying with pauses. TRIES limits only the other
+// failures, because a conflict lasts no longer than the holder.
 enum { TRIES = 200, PAUSE_DOUBLINGS = 7, MOST_LOST = 3 };
 
 void moved_expect(const struct request *r, bson_t *body) {
@@ -169,7 +170,7 @@ bool moved_settle(struct request *r, struct shard_call *call, const char *ns, in
   struct error err = {0};
   if (r->transaction != NULL) return !call->ok || take_over(r, call, ns, stmt_id, &err) || fail(r, call, &err);
   if (call->ok || call->err.code != ERR_WouldChangeOwningShard || upsert_elsewhere(&call->err)) return true;
-  for (int n = 0, lost = 0;; n++) {
+  for (int n = 0, lost = 0, failures = 0;; n++) {
     struct shard_call whole;
     if (run_in_transaction(r, call, ns, stmt_id, &whole, &err)) {
       *call = whole;
@@ -177,7 +178,7 @@ bool moved_settle(struct request *r, struct shard_call *call, const char *ns, in
     }
     struct error ended;
     bool again = own_transaction_may_repeat(&err) || (own_transaction_is_lost(r, &err) && lost++ < MOST_LOST);
-    if (n == TRIES || !again) return fail(r, call, &err);
+    if (!again || (err.code != ERR_WriteConflict && failures++ == TRIES)) return fail(r, call, &err);
     if (!rest(r->op, n, &ended)) return fail(r, call, &ended);
   }
 }

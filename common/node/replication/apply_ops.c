@@ -12,13 +12,10 @@
 #include "common/query/update/diff.h"
 #include "common/service/requests/oplog_operation.h"
 
-enum { MAX_CONFLICTS = 1000 }; // the limit for one operation
-
 struct replay {
   struct request *r;
   struct oplog_operations operations;
   size_t at;       // the next operation
-  int conflicts;   // the conflicts of that operation so far
   int32_t applied; // the entries of the request that were begun
 };
 
@@ -91,10 +88,7 @@ struct replay {
     ok = apply_ddl(x->r, o, run_command, err);
   else if (o->action != OPLOG_NOTHING)
     ok = apply_write(x->r, o, &again, err);
-  if (again && ++x->conflicts < MAX_CONFLICTS) return op_yield(op, err);
-  if (again)
-    ok = error_set(err, ERR_WriteConflict, "Other clients keep changing a document that applyOps updates in %s", o->ns);
-  x->conflicts = 0;
+  if (again) return op_yield(op, err);
   x->applied += x->at == 0 || x->operations.items[x->at - 1].position != o->position;
   x->at++;
   return ok && op_yield_if_due(op, err);
