@@ -5,83 +5,55 @@
 #include "mongos/routing/forward.h"
 #include "mongos/writes/missing_database.h"
 #include "mongos/writes/moved_document.h"
-#include "mongos/writes/two_phase.h"
+#include "mongos/writes/two_phase_run.h"
 #include "mongos/writes/write_commands.h"
 #include "mongos/writes/write_counts.h"
 
 struct modify_job {
   struct request *r;
-  const bson_t *command; // from two_phase_command()
+  struct filter_spec f; // of a write in two phases
   bson_t query, sort;
   bool has_sort, upsert;
   bool created_database;
   bson_t *reply;
-  struct attempts attempts;
 };
 
-[[nodiscard]] static bool ask(const struct modify_job *j, const struct target *target, bson_t *body,
-                              const bson_t **reply, struct error *err) {
-  struct shard_call call = {.target = *target, .body = body};
-  moved_expect(j->r, body);
-  shard_call_run(j->r, j->r->op, &call, CALL_WRITE);
-  if (!moved_settle(j->r, &call, j->r->ns, (int32_t)doc_i64(j->r->body, "stmtId", 0)))
-    (void)error_prefix(&call.err, "findAndModify");
-  *reply = call.reply;
-  if (!call.ok) *err = call.err;
-  return call.ok;
+[[nodiscard]] static bool ask(void *ctx, struct shard_call *call, struct error *err) {
+  const struct modify_job *j = ctx;
+  moved_expect(j->r, call->body);
+  shard_call_run(j->r, j->r->op, call, CALL_WRITE);
+  if (!moved_settle(j->r, call, j->r->ns, (int32_t)doc_i64(j->r->body, "stmtId", 0)))
+    (void)error_prefix(&call->err, "findAndModify");
+  if (!call->ok) *err = call->err;
+  return call->ok;
 }
 
-// Returns the client's command with another query. It is an upsert only if `update`, the new document, is not NULL.
-static bson_t *with_query(const struct modify_job *j, const bson_t *query, const bson_t *update, bool begins) {
+static void build(void *ctx, const bson_t *query, const bson_t *update, struct shard_call *call) {
   static const char *const queried[] = {"query", "upsert", NULL};
   static const char *const inserted[] = {"query", "upsert", "update", "arrayFilters", "sort", NULL};
-  bson_t *body = arena_bson(j->r->op->arena);
-  forward_fields(body, j->command, update != NULL ? inserted : queried);
-  attempt_append(&j->attempts, begins, body);
+  const struct modify_job *j = ctx;
+  bson_t *body = call->body = arena_bson(j->r->op->arena);
+  forward_fields(body, j->f.command, update != NULL ? inserted : queried);
   bson_append_document(body, "query", -1, query);
-  if (update == NULL) return body;
+  if (update == NULL) return;
   bson_append_document(body, "update", -1, update);
   bson_append_bool(body, "upsert", -1, true);
-  return body;
 }
 
-static bool touched_something(const bson_t *reply) {
+static bool has_matched(const bson_t *reply) {
   bson_t last;
   return doc_doc(reply, "lastErrorObject", &last) && doc_i64(&last, "n", 0) > 0;
 }
 
-// Asks all shards for their record of this statement. *reply is NULL if no shard has a record or, if the probe `waits` for
-// the write concern, a writeConcernError.
-[[nodiscard]] static bool probe(const struct modify_job *j, const struct placement *p, bool waits, const bson_t **reply,
-                                struct error *err) {
-  struct arena *a = j->r->op->arena;
-  struct target *targets;
-  size_t n = placement_all(a, p, &targets);
-  bson_t *body = with_query(j, two_phase_no_match(a, &j->query), NULL, true);
-  if (!waits && two_phase_wants_majority(j->r)) body = two_phase_without_wait(j->r, body);
-  struct shard_call *calls = shard_calls_new(a, targets, n, body);
-  shard_calls_run(j->r, j->r->op, calls, n, CALL_WRITE);
-  *reply = NULL;
-  if (!shard_calls_ok(router_of(j->r), p, calls, n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    bool has_record = reply_is_retried(calls[i].reply) || touched_something(calls[i].reply);
-    if (has_record || (waits && *reply == NULL && doc_has(calls[i].reply, "writeConcernError")))
-      *reply = calls[i].reply;
-  }
-  return true;
-}
-
-[[nodiscard]] static bool upsert(const struct modify_job *j, const struct placement *p, const struct filter_spec *f,
-                                 const bson_t **reply, struct error *err) {
+[[nodiscard]] static bool upsert(void *ctx, const struct placement *p, struct upsert_document *out, struct error *err) {
+  const struct modify_job *j = ctx;
   bson_value_t update;
   bson_t array_filters;
   bool has = doc_doc(j->r->body, "arrayFilters", &array_filters);
-  struct upsert_document u;
   if (!doc_value(j->r->body, "update", &update)) {
     return error_set(err, ERR_FailedToParse, "Either an update or remove=true must be specified");
   }
-  if (!two_phase_upsert(j->r->op->arena, p, f, &update, has ? &array_filters : NULL, &u, err)) return false;
-  return ask(j, &u.target, with_query(j, u.filter, u.doc, false), reply, err);
+  return two_phase_upsert(j->r->op->arena, p, &j->f, &update, has ? &array_filters : NULL, out, err);
 }
 
 static void reply_nothing(const struct modify_job *j) {
@@ -92,46 +64,19 @@ static void reply_nothing(const struct modify_job *j) {
   bson_append_null(j->reply, "value", -1);
 }
 
-[[nodiscard]] static bool one_attempt(const struct modify_job *j, const struct placement *p,
-                                      const struct filter_spec *f, struct error *err) {
-  const bson_t *reply = NULL;
-  if (j->r->has_txn_number && !probe(j, p, false, &reply, err)) return false;
-  if (reply != NULL && two_phase_may_wait(j->r) && !probe(j, p, true, &reply, err)) return false;
-  for (int tries = 0; reply == NULL; tries++) {
-    if (tries == TWO_PHASE_TRIES) {
-      return error_set(err, ERR_WriteConflict, "the document that was found had changed at each of %d tries", tries);
-    }
-    struct found_document d;
-    if (!two_phase_find(j->r, p, f, j->has_sort ? &j->sort : NULL, &d, err)) return false;
-    if (!d.found && !j->upsert) {
-      if (!two_phase_update_check(j->r->op->arena, f, j->r->body, "update", err)) return false;
-      if (two_phase_may_wait(j->r) && !probe(j, p, true, &reply, err)) return false;
-      break;
-    }
-    if (!d.found) {
-      if (!upsert(j, p, f, &reply, err)) return false;
-      break;
-    }
-    const bson_t *query = two_phase_filter(j->r->op->arena, &j->query, &d);
-    if (!ask(j, &d.target, with_query(j, query, NULL, false), &reply, err)) return false;
-    if (!touched_something(reply)) reply = NULL; // the document has changed between the phases
-  }
-  if (reply != NULL)
-    forward_reply(j->reply, reply);
+[[nodiscard]] static bool in_two_phases(struct modify_job *j, const struct placement *p, const struct filter_spec *f,
+                                        struct error *err) {
+  static const struct two_phase_form form = {build, ask, has_matched, upsert, "update"};
+  struct arena *a = j->r->op->arena;
+  j->f = *f;
+  j->f.command = two_phase_command(a, j->r->body, &j->query);
+  struct two_phase run = {
+      .r = j->r, .form = &form, .ctx = j, .filter = j->f, .sort = j->has_sort ? &j->sort : NULL, .upsert = j->upsert};
+  if (!two_phase_check_filter(a, &j->f, j->upsert, err) || !two_phase_run(&run, p, err)) return false;
+  if (run.reply != NULL)
+    forward_reply(j->reply, run.reply);
   else
     reply_nothing(j);
-  return true;
-}
-
-[[nodiscard]] static bool in_two_phases(struct modify_job *j, const struct placement *p, struct filter_spec *f,
-                                        struct error *err) {
-  struct arena *a = j->r->op->arena;
-  f->command = j->command = two_phase_command(a, j->r->body, &j->query);
-  if (!two_phase_check_filter(a, f, j->upsert, err)) return false;
-  attempt_begin(&j->attempts, j->r);
-  while (!one_attempt(j, p, f, err)) {
-    if (!attempt_again(&j->attempts, j->r, err)) return false;
-  }
   return true;
 }
 
@@ -163,10 +108,9 @@ static void reply_nothing(const struct modify_job *j) {
                                        : one                 ? WRITE_TARGETED
                                                              : WRITE_NON_TARGETED);
   if (!one) return in_two_phases(j, p, &f, err);
-  const bson_t *reply;
-  if (!ask(j, targets, forward_body(j->r, NULL), &reply, err))
-    return upsert_elsewhere(err) && in_two_phases(j, p, &f, err);
-  forward_reply(j->reply, reply);
+  struct shard_call call = {.target = targets[0], .body = forward_body(j->r, NULL)};
+  if (!ask(j, &call, err)) return upsert_elsewhere(err) && in_two_phases(j, p, &f, err);
+  forward_reply(j->reply, call.reply);
   return true;
 }
 

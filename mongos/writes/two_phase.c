@@ -13,63 +13,12 @@
 #include "common/query/match/random_seed.h"
 #include "common/query/sort.h"
 #include "common/service/requests/collection_uuid.h"
-#include "common/service/requests/concern_error.h"
 #include "common/service/requests/rejection.h"
 #include "common/workload/request_checks.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
-#include "mongos/rw_defaults.h"
-
-// --- attempts ---
-
-enum { ATTEMPTS_MAX = 30, PAUSE_MS = 4, PAUSE_DOUBLINGS = 6 };
-
-// Returns a number for a new attempt. It is based on the wall clock, so that a later attempt gets a higher number on
-// any router.
-static int64_t new_number(void) {
-  enum { PER_MS = 100000 };
-  return clock_wall_ms() * PER_MS + (int64_t)(random_u64() % PER_MS);
-}
-
-void attempt_begin(struct attempts *x, const struct request *r) {
-  *x = (struct attempts){.number = r->has_txn_number ? new_number() : 0};
-}
-
-void attempt_append(const struct attempts *x, bool begins, bson_t *body) {
-  if (x->number == 0) return;
-  bson_append_int64(body, "attempt", -1, x->number);
-  if (begins) bson_append_bool(body, "attemptBegins", -1, true);
-}
-
-// The random pauses grow with each try, until one of two competing attempts has time to finish.
-bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
-  if (err->code != ERR_WriteConflict || err->extra == NULL || !doc_has(err->extra, "newerAttempt")) return false;
-  int64_t newer = doc_i64(err->extra, "newerAttempt", 0);
-  if (x->tries++ == ATTEMPTS_MAX) return false;
-  int doublings = x->tries < PAUSE_DOUBLINGS ? x->tries : PAUSE_DOUBLINGS;
-  if (!op_sleep(r->op, 1 + (int64_t)(random_u64() % ((uint64_t)PAUSE_MS << doublings)), err)) return false;
-  x->number = new_number();
-  if (x->number <= newer) x->number = newer + 1;
-  return true;
-}
 
 // --- preparation ---
-
-bool two_phase_wants_majority(const struct request *r) {
-  const bson_t *concern = r->transaction == NULL ? router_write_concern(r) : NULL;
-  return concern != NULL && concern_is_majority(concern);
-}
-
-bool two_phase_may_wait(const struct request *r) {
-  return two_phase_wants_majority(r) && operation_concern(r->op)->majority_waits;
-}
-
-bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe) {
-  bson_t *copy = DOC_WITHOUT(r->op->arena, probe, "writeConcern");
-  BCON_APPEND(copy, "writeConcern", "{", "w", BCON_INT32(1), "wtimeout", BCON_INT64(operation_concern(r->op)->limit_ms),
-              "}");
-  return copy;
-}
 
 const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter) {
   bson_t given;
@@ -162,9 +111,12 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
   shard_calls_run(r, r->op, calls, n, CALL_DDL);
   if (!shard_calls_ok(router_of(r), p, calls, n, err)) return false;
   struct buf best __attribute__((cleanup(buf_cleanup))) = {0}, key __attribute__((cleanup(buf_cleanup))) = {0};
+  out->is_ordered = order != NULL;
+  out->matching = arena_alloc(a, n * sizeof *out->matching);
   for (size_t i = 0; i < n; i++) {
     bson_t doc, values;
     if (!first_document(calls[i].reply, &doc)) continue;
+    out->matching[out->n_matching++] = targets[i];
     buf_clear(&key);
     if (with_sort_key && doc_doc(&doc, "$sortKey", &values))
       sort_key_append_values(order, &values, &key);
@@ -173,7 +125,10 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
     struct key here = {.data = key.data, .len = key.len}, so_far = {.data = best.data, .len = best.len};
     if (out->found && (order == NULL || key_compare(here, so_far) >= 0)) continue;
     buf_set(&best, key.data, key.len);
-    *out = (struct found_document){.found = true, .key = key_of(a, placement_key(p), &doc), .target = targets[i]};
+    out->found = true;
+    out->key = key_of(a, placement_key(p), &doc);
+    out->target = targets[i];
+    if (sort != NULL && !with_sort_key) out->whole = arena_bson_view(a, bson_get_data(&doc), doc.len);
   }
   return true;
 }

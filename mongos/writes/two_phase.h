@@ -8,7 +8,7 @@
 //     start again.
 //   - Find. The router reads the _id and the shard key of one matching document.
 //   - Write. It sends the statement to that document's shard, with the client's filter and that _id and key. If the
-//     document no longer matches, it repeats the find.
+//     document no longer matches, it repeats the find. two_phase_run.h explains how competing writes make progress.
 //   - Upsert. If nothing matches, the router builds the new document and sends it to the shard that owns its key.
 //
 // If a majority write can wait for lagging secondaries, the first probe must not wait, because the write would not be
@@ -20,32 +20,17 @@
 #include "mongos/routing/shard_call.h"
 #include "mongos/writes/write_target.h"
 
-enum { TWO_PHASE_TRIES = 20 };
-
 // The location of one matching document.
 struct found_document {
   bool found;
   const bson_t *key;    // {_id: ..., <shard key fields>}
   struct target target; // its shard
+  bool is_ordered;      // it is the first of a sort, or the nearest one
+  const bson_t *whole;  // the document if the find has sorted by its fields, and otherwise NULL
+  // The shards that have a matching document.
+  struct target *matching;
+  size_t n_matching;
 };
-
-// The attempts of one retryable write.
-struct attempts {
-  int64_t number; // the number of the current attempt; 0 = the write is not retryable
-  int tries;
-};
-void attempt_begin(struct attempts *x, const struct request *r);
-void attempt_append(const struct attempts *x, bool begins, bson_t *body);
-// If err says that a newer attempt has begun, pauses, begins the next attempt and returns true. Returns false if the
-// caller must report err.
-[[nodiscard]] bool attempt_again(struct attempts *x, struct request *r, struct error *err);
-
-// Returns true if the request has the write concern "majority", outside a transaction.
-bool two_phase_wants_majority(const struct request *r);
-// Returns true if, in addition, a shard has replied that this write concern needs a wait.
-bool two_phase_may_wait(const struct request *r);
-// Returns a copy of a probe whose write concern does not wait for a majority commit point.
-bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe);
 
 // Returns the command that both phases must use. If the filter is random, it is a copy with a seed in its `let`.
 const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter);
