@@ -38,6 +38,7 @@ struct testing {
   int64_t registered_clears; // tracker->clears at the last registration, or -1 (recorders.c)
   int64_t registration_ms;   // the monotonic time at which the registration in progress began, or 0
   bool is_announcing;
+  bool has_file; // this process has created the file that stands for a missing registration
 };
 
 static inline struct testing *testing_of(const struct request *r) {
@@ -59,6 +60,8 @@ struct tracker *router_tracker_new(struct router *rt);
 // recorders.c: the list of the routers that record.
 void recorders_announce(struct testing *t, const bson_t *settings); // Takes the stored settings. Does not yield.
 void recorders_register(struct request *r);                         // Call it after recording a request. May yield.
+// Registers the loss of an earlier process's records, if that process has left a file. May yield.
+[[nodiscard]] bool recorders_note_predecessor(struct operation *op, struct testing *t, struct error *err);
 // Returns an array in the operation's arena, or NULL after an error. Call it before asking for the records. May yield.
 [[nodiscard]] const bson_t *recorders_list(struct operation *op, struct router *rt, struct error *err);
 // Notes the routers that have not answered. Does not yield.

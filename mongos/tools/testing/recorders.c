@@ -5,13 +5,17 @@
 // report is incomplete if no router answers for a trace. A router that has recorded nothing can therefore restart freely.
 //
 // A router that is cut off cannot add its element. Each router therefore also adds one without an id when recording
-// begins. Any router of that name can answer for it.
+// begins. Any router of that name can answer for it, so the router that is cut off also creates a temporary file. A
+// successor that finds this file adds an element for which nobody answers.
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/tools/tracker/saved_records.h"
 #include "common/workload/test_run.h"
 #include "mongos/routing/shard_call.h"
@@ -31,6 +35,20 @@ enum {
   return config_call(op, rt, "config", body, true, &reply, err);
 }
 
+static const char *unregistered_path(struct arena *a, const struct testing *t) {
+  const char *folder = getenv("TMPDIR");
+  struct cluster_id cluster = cluster_id_own();
+  char id[25];
+  bson_oid_to_string(&cluster.oid, id);
+  return arena_printf(a, "%s/shardlet-records-%s-%s", folder && *folder ? folder : "/tmp", id, t->rt->host_port);
+}
+
+static void mark_unregistered(struct arena *a, struct testing *t) {
+  int fd = open(unregistered_path(a, t), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (fd >= 0) (void)close(fd);
+  t->has_file = true;
+}
+
 // The entry includes the number of clears, so that a report which clears the old records does not remove a new entry.
 static void register_router(struct operation *op, void *testing) {
   struct testing *t = testing;
@@ -45,6 +63,10 @@ static void register_router(struct operation *op, void *testing) {
       break;
     arena_reset(op->arena);
   }
+  if (t->has_file && t->registered_clears == t->tracker->clears) {
+    (void)unlink(unregistered_path(op->arena, t));
+    t->has_file = false;
+  }
   t->registration_ms = 0;
 }
 
@@ -55,6 +77,17 @@ static void announce_router(struct operation *op, void *testing) {
       ARENA_BCON(op->arena, "$addToSet", "{", "recorders", "{", "name", BCON_UTF8(t->rt->host_port), "}", "}");
   (void)update_settings(op, t->rt, update, &ignored);
   t->is_announcing = false;
+}
+
+// The router reads the settings before it listens, so no report can overtake this update.
+bool recorders_note_predecessor(struct operation *op, struct testing *t, struct error *err) {
+  const char *path = unregistered_path(op->arena, t);
+  if (t->has_file || access(path, F_OK) != 0) return true;
+  bson_t *update = ARENA_BCON(op->arena, "$addToSet", "{", "recorders", "{", "name", BCON_UTF8(t->rt->host_port), "id",
+                              "lost", "}", "}");
+  if (!update_settings(op, t->rt, update, err)) return false;
+  if (!t->has_file) (void)unlink(path);
+  return true;
 }
 
 void recorders_announce(struct testing *t, const bson_t *settings) {
@@ -83,6 +116,7 @@ void recorders_register(struct request *r) {
   }
   while (t->registration_ms != 0 && clock_mono_ms() < t->registration_ms + WAIT_MS && op_sleep(r->op, 1, NULL))
     continue;
+  if (t->registration_ms != 0 && !t->has_file) mark_unregistered(r->op->arena, t);
 }
 
 const bson_t *recorders_list(struct operation *op, struct router *rt, struct error *err) {

@@ -20,7 +20,7 @@ bool testing_load(struct operation *op, struct router *rt, struct error *err) {
   if (n == 0) return true;
   apply_if_newer(rt->testing, docs[0]);
   recorders_announce(rt->testing, docs[0]);
-  return true;
+  return recorders_note_predecessor(op, rt->testing, err);
 }
 
 const struct testing_settings *testing_settings(const struct router *rt) {

@@ -112,6 +112,31 @@ test('shardlet report notices the routers that had records', quickToo(), async (
   assert.equal((await again.report()).missing, undefined);
 });
 
+test('a router is killed while it cannot reach the config servers', async () => {
+  await using cluster = await Cluster.start({ shards: 1, record: true });
+  const { host } = (await cluster.status()).find(member => member.set === 'mongos');
+  await send(host, { insert: 'c', documents: [{}], $db: 'shop' });
+  await find(host);
+  await cluster.report({ clear: true });
+  await cluster.kill('cfg');
+  await find(host);
+  await cluster.kill('mongos');
+  await cluster.revive();
+  await cluster.restart('mongos');
+  assert.match((await cluster.report({ clear: true })).missing.join(), /Records of the router/);
+  assert.equal((await cluster.report()).missing, undefined);
+});
+
+test('requests without recording count after a cleared report', async () => {
+  await using cluster = await Cluster.start({ shards: 1, record: true });
+  const { host } = (await cluster.status()).find(member => member.set === 'mongos');
+  await send(host, { shardletConfigure: 1, record: false, $db: 'admin' });
+  await cluster.report({ clear: true });
+  await find(host);
+  await send(host, { shardletConfigure: 1, record: true, $db: 'admin' });
+  assert.match((await cluster.report()).missing.join(), /Recording was off during 1 /);
+});
+
 test('a report without recording does not claim that there are no findings', async () => {
   await using cluster = await Cluster.start({ shards: 1 });
   const text = await cluster.reportText();
