@@ -179,6 +179,13 @@ static bool is_captured(const struct shard_rule *rules, size_t n, const char *pa
   return false;
 }
 
+static bool is_excluded(const struct shard_rules *rules, const char *pattern) {
+  for (const struct shard_rule *rule = rules->all; rule < rules->all + rules->n; rule++) {
+    if (!strcmp(rule->pattern, pattern)) return !rule->key;
+  }
+  return false;
+}
+
 // The new rules name single collections, so they come before the existing patterns.
 static void add_rules(struct arena *a, struct buf *out, const struct collection_summary *collections, size_t n,
                       const struct existing *e) {
@@ -192,6 +199,11 @@ static void add_rules(struct arena *a, struct buf *out, const struct collection_
     const char *pattern = c->pattern ? c->pattern : c->ns;
     if (c->evidence)
       buf_printf(out, "  # %s%s\n", text_plain(a, arena_printf(a, "%s: %s", pattern, c->evidence)), own_mark);
+    // A run without --config has not seen the user's decision to leave a collection unsharded.
+    if (c->best_key && is_excluded(existing, pattern)) {
+      buf_printf(out, "  # %s: delete your rule 'false' to save its key%s\n", text_plain(a, pattern), own_mark);
+      continue;
+    }
     if ((c->best_key || c->keep_unsharded) && rules_pattern_is_valid(pattern) && !map_puts(written, pattern, written))
       rules[n_rules++] = (struct shard_rule){pattern, c->best_key};
   }
@@ -214,6 +226,17 @@ static void add_rules(struct arena *a, struct buf *out, const struct collection_
   if (!n_rules) buf_printf(out, "  {}\n");
 }
 
+// Ends all lines of `contents` with CRLF if the user's `text` has such a line.
+static void match_line_ends(struct arena *a, const char *text, struct buf *contents) {
+  if (!strchr(text, '\r')) return;
+  const char *mixed = arena_strdup(a, buf_str(contents));
+  buf_clear(contents);
+  for (const char *c = mixed; *c; c++) {
+    if (*c == '\n') buf_add_byte(contents, '\r');
+    if (*c != '\r') buf_add_byte(contents, (uint8_t)*c);
+  }
+}
+
 bool keys_file_format(struct arena *a, const struct output_file *file, const struct collection_summary *collections,
                       size_t n, struct buf *out, struct error *err) {
   struct existing e;
@@ -223,6 +246,7 @@ bool keys_file_format(struct arena *a, const struct output_file *file, const str
   if (e.rules_start && e.text[e.rules_start - 1] != '\n') buf_add_byte(out, '\n');
   add_rules(a, out, collections, n, &e);
   buf_printf(out, "%s", e.text + e.rules_end);
+  match_line_ends(a, e.text, out);
   return true;
 }
 
@@ -248,5 +272,6 @@ bool keys_file_set_shards(struct arena *a, const struct output_file *file, size_
   for (const struct yaml_comment *c = yaml_comments_find(&y, text, start, end); c->text; c++)
     buf_printf(contents, "  %s", c->text);
   buf_printf(contents, "\n%s", text + end);
+  match_line_ends(a, text, contents);
   return true;
 }

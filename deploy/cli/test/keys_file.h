@@ -1,5 +1,6 @@
-// Produces the YAML file of --saveKeys. If the file exists, its other options, its rules for other patterns and
-// the user's comments are kept, so --saveKeys and --config can name the same file.
+// Produces the YAML file of --saveKeys. If the file exists, its other options, its rules for other patterns, the
+// rules that leave a collection unsharded, the user's comments and the line ends are kept, so --saveKeys and --config
+// can name the same file.
 #ifndef SHARDLET_LAUNCHER_KEYS_FILE_H
 #define SHARDLET_LAUNCHER_KEYS_FILE_H
 

@@ -304,10 +304,11 @@ static void write_keys(const char *path, const char *text) {
 
 static void saving_keys_keeps_the_comments_of_the_user(void **state) {
   static const char *const rows[][2] = {
-      {"shardKeys: # header\n  # above z\n  a.z: {k: 1} # beside z\n  a.c: false # beside c\n  # last\nshards: 2\n",
+      {"shardKeys: # header\n  # above z\n  a.z: {k: 1} # beside z\n  a.c: {old: 1} # beside c\n  # last\nshards: 2\n",
        "shardKeys:  # header\n|\"a.c\": {\"k\": 1}  # beside c\n  # above z\n  \"a.z\": {\"k\": 1}  # beside z\n  # "
        "last\n"},
-      {"\ufeffshardKeys: {\"a.\u00e9\u00e9 #x\": false} # one\r\n", "#x\": false  # one\n"},
+      {"\ufeffshardKeys: {\"a.\u00e9\u00e9 #x\": false} # one\r\n", "#x\": false  # one\r\n|!)\n"},
+      {"shardKeys:\n  a.c: false # legal\n", "# a.c: delete your rule|\"a.c\": false  # legal\n"},
       {"shardKeys:\n  - a.x={k:1} # x\n\t# y\n  - a.y:\n      k: 1 # first\n      # second\n      m: 1\n  - a.z: "
        "false\n",
        "\"a.x\": {\"k\": 1}  # x\n  # y\n  # second\n  \"a.y\": {\"k\": 1, \"m\": 1}  # first\n"},
