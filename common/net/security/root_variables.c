@@ -103,6 +103,13 @@ static struct demand find_demand(struct arena *a, bool in_container) {
   return d;
 }
 
+const char *root_variables_warning(struct arena *a) {
+  struct demand d = find_demand(a, getenv(ENTRY_POINT_VARIABLE) != NULL);
+  if (!d.is_only_bitnami) return NULL;
+  return arena_printf(a, "%s creates no user. To create one, set " NAME_VARIABLE " and " PASSWORD_VARIABLE ".",
+                      d.first);
+}
+
 // Returns the step that turns on access control, or NULL if the supported variables do that by themselves.
 static const char *way_to_protect(enum entry_point entry, const char *container) {
   if (container || entry == ENTRY_MAKE) return NULL;

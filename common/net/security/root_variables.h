@@ -28,6 +28,8 @@ enum entry_point {
 // `is_declined` means that the user has turned off access control explicitly.
 [[nodiscard]] bool root_variables_check(struct arena *a, const struct options *o, enum entry_point entry,
                                         bool is_declined, struct error *err);
+// Returns a sentence if the only variable that asks for a password is one from which no user is created, or else NULL.
+const char *root_variables_warning(struct arena *a);
 // Removes the variables from the environment, so that the daemons inherit no password and do not repeat the check.
 void root_variables_forget(void);
 

@@ -121,6 +121,8 @@ bool access_read(struct arena *a, struct options *o, const char *folder, struct 
   *s = (struct access_settings){.security = security_from_options(a, o, err)};
   if (!s->security || !check_certificate(s->security->tls, err)) return false;
   if (s->security->access_control || access_is_controlled(a, folder)) {
+    const char *warning = access_is_controlled(a, folder) ? NULL : root_variables_warning(a);
+    if (warning) (void)fprintf(stderr, "Warning: %s\n", warning);
     if (!options_has(o, "keyFile")) options_set(o, "keyFile", key);
     if (!root_variables_read(a, &s->root_name, &s->root_password, err) || !make_key(a, key, err) ||
         !(s->security = security_from_options(a, o, err)))

@@ -62,6 +62,11 @@ for (const entry of entryPoints) {
   });
 }
 
+test("--auth says that Bitnami's variable creates no user", async () => {
+  const { stderr } = await start(program, ['test', '--auth', '--shards', 1, '--', 'true'], { env: bitnami[0] }).done;
+  assert.match(stderr, /MONGODB_ROOT_PASSWORD creates no user/);
+});
+
 test('MONGODB_PASSWORD concerns only a server in a container', async () => {
   assert.equal(await tryToStart(entryPoints[3], { MONGODB_PASSWORD: 'secret' }), 'started');
   assert.match(await tryToStart(entryPoints[7], { MONGODB_PASSWORD: 'secret' }), /MONGODB_PASSWORD is a variable of Bitnami/);
