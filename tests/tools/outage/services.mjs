@@ -38,5 +38,5 @@ export function begin(lines, words, { env, command = [process.execPath, 'service
     const errors = fs.existsSync(path.join(cwd, 'errors')) ? [...new Set(file('errors').trim().split('\n'))].sort() : [];
     return { output, errors, file };
   }
-  return { ...run, expect };
+  return { ...run, cwd, expect };
 }

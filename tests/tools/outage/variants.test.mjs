@@ -2,14 +2,17 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
 import { until } from '../../support/wait.mjs';
 import { begin, heartbeat, impatient, lostStream, patient, reopenedStream } from './services.mjs';
 
-// The service answers a request, which is a file, with a query.
+// The service answers a request, which is a file, with a query. It does not retry, because a slow retry could outlast the outage.
 const answering = recover => `
+  const orders = new MongoClient(process.env.MONGODB_URI, { retryReads: false, minHeartbeatFrequencyMS: 20 }).db('shop').collection('orders');
   for (;; await sleep(20)) {
     for (const name of fs.readdirSync('.').filter(name => name.startsWith('ask-'))) {
-      const ok = !globalThis.broken && await db.collection('orders').findOne({ state: 'new' }).then(() => true, () => { globalThis.broken = ${!recover}; });
+      const ok = !globalThis.broken && await orders.findOne({ state: 'new' }).then(() => true, () => { globalThis.broken = ${!recover}; });
       fs.renameSync(name, name.replace('ask', ok ? 'yes' : 'no'));
     }
   }`;
@@ -27,10 +30,12 @@ describe('--outage', { concurrency: 4 }, () => {
   });
 
   test("a check's own requests are not the service's work", async () => {
-    const check = `${process.execPath} -e "require('mongodb').MongoClient.connect(process.env.MONGODB_URI).then(async c => {
-      for (; !fs.existsSync('sent'); await timers.promises.setTimeout(50)) await c.db('shop').collection('direct').findOne(), fs.writeFileSync('pinged', '');
-    })"`;
-    const run = begin([heartbeat], ['--check', `[ -e pinged ] || flock -n lock ${check}`, ...patient]);
+    // This process sends the check's requests, because a busy machine can take longer to start a client than a check may last.
+    const run = begin([heartbeat], ['--check', '[ -s uri ] || echo "$MONGODB_URI" >uri; [ -e pinged ]', ...patient]);
+    const uri = await until(() => fs.existsSync(`${run.cwd}/uri`) && fs.readFileSync(`${run.cwd}/uri`, 'utf8').trim());
+    await using client = new MongoClient(uri, { serverSelectionTimeoutMS: 1000 });
+    for (; run.child.exitCode === null; await sleep(50))
+      await client.db('shop').collection('direct').findOne().then(() => fs.writeFileSync(`${run.cwd}/pinged`, ''), () => {});
     assert.doesNotMatch((await run.expect(0)).output, /shop\.direct/);
   });
 
