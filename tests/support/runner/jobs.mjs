@@ -60,10 +60,12 @@ export function allJobs(build) {
   const withoutArm64 = isDebian && spawnSync('qemu-aarch64', ['--version']).status === 0 ? undefined : 'it needs Debian for the cross build, and qemu-user';
   const measuresMemory = 'tests/tools/plan/plan-memory.test.mjs';
   const timesFailovers = 'tests/acceptance/applications/driver-7/timed.test.mjs';
+  // --outage ignores work that pauses for a second of a shortened run, as a service does beside other tests.
+  const needsSteadyService = (/** @type {string} */ file) => /^tests\/tools\/outage\/(verdicts|variants)\./.test(file);
   return [
     ...files.filter(file => file.endsWith('.test.mjs')).map(file => ({
       ...scriptJob(file === measuresMemory ? ordinary : build, file),
-      alone: file === timesFailovers,
+      alone: file === timesFailovers || needsSteadyService(file),
       ...file === 'tests/tools/claims/pairs.test.mjs' && { targets: ['all', `${build.folder}/simulator/derive-claims`] },
     })),
     scriptJob(build, 'tests/acceptance/auth/run.mjs'),
