@@ -5,6 +5,7 @@
 
 #include "common/bson/compare.h"
 #include "common/query/expression/expression_lookup.h"
+#include "common/query/variables.h"
 
 // --- comparison, which uses BSON's total order and sorts a missing value below null ---
 
@@ -157,8 +158,9 @@ static bool eval_if_null(const struct expression *e, struct evaluation *v, bson_
 
 static bool check_if_null(struct expr_parser *p, struct expression *e) {
   if (e->n < 2) return error_set(p->err, 1257300, "$ifNull needs at least two arguments, had: %zu", e->n);
-  const struct expression *first = e->args[0];
-  if (expr_is_checked(p, first) && !value_is_nullish(&first->constant)) *e = *first;
+  size_t i = 0;
+  while (i + 1 < e->n && expr_is_checked(p, e->args[i]) && value_is_nullish(&e->args[i]->constant)) i++;
+  if (expr_is_checked(p, e->args[i])) *e = *e->args[i];
   return true;
 }
 
@@ -174,23 +176,42 @@ static bool eval_switch(const struct expression *e, struct evaluation *v, bson_v
                    "$switch could not find a matching branch for an input, and no default was specified.");
 }
 
-static bool parse_branch(struct expr_parser *p, struct expression *e, size_t i, const bson_value_t *branch) {
+// Parses an operand of $switch. MongoDB checks only the syntax of one that is dead, which means that a constant case
+// keeps it from being evaluated.
+static struct expression *parse_operand(struct expr_parser *p, const bson_value_t *spec, bool is_dead) {
+  bool fails_late = p->vars->fails_late;
+  p->vars->fails_late |= is_dead;
+  struct expression *e = expr_parse(p, spec);
+  p->vars->fails_late = fails_late;
+  return e;
+}
+
+static bool is_always(const struct expression *test, bool truth) {
+  return expr_is_constant(test) && expr_truthy(&test->constant) == truth;
+}
+
+static bool parse_branch(struct expr_parser *p, struct expression *e, size_t i, const bson_value_t *branch,
+                         bool is_dead) {
   if (!value_is_doc(branch)) {
     return error_set(p->err, 40062, "$switch expected each branch to be an object, found: %s",
                      value_text(p->arena, branch));
   }
+  bson_value_t test = value_missing(), result = value_missing();
   for (bson_iter_t it = value_elements(branch); bson_iter_next(&it);) {
     const char *key = bson_iter_key(&it);
     bool is_case = strcmp(key, "case") == 0;
     if (!is_case && strcmp(key, "then") != 0) {
       return error_set(p->err, 40063, "$switch found an unknown argument to a branch: %s", key);
     }
-    e->args[i + !is_case] = expr_parse(p, bson_iter_value(&it));
-    if (!e->args[i + !is_case]) return false;
+    *(is_case ? &test : &result) = *bson_iter_value(&it);
   }
-  if (!e->args[i]) return error_set(p->err, 40064, "$switch requires each branch have a 'case' expression");
-  if (!e->args[i + 1]) return error_set(p->err, 40065, "$switch requires each branch have a 'then' expression.");
-  return true;
+  if (value_is_missing(&test)) return error_set(p->err, 40064, "$switch requires each branch have a 'case' expression");
+  e->args[i] = parse_operand(p, &test, is_dead);
+  if (!e->args[i]) return false;
+  if (value_is_missing(&result))
+    return error_set(p->err, 40065, "$switch requires each branch have a 'then' expression.");
+  e->args[i + 1] = parse_operand(p, &result, is_dead || is_always(e->args[i], false));
+  return e->args[i + 1] != NULL;
 }
 
 static bool parse_switch(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
@@ -206,28 +227,46 @@ static bool parse_switch(struct expr_parser *p, struct expression *e, const bson
   if (n == 0) return error_set(p->err, 40068, "$switch requires at least one branch.");
   e->n = 2 * n + 1;
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
+  size_t i = 0;
+  bool is_decided = false;
   for (bson_iter_t it = value_elements(spec); bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "default") == 0) {
       e->args[2 * n] = expr_parse(p, bson_iter_value(&it));
       if (!e->args[2 * n]) return false;
       continue;
     }
-    size_t i = 0;
     for (bson_iter_t branch = value_elements(bson_iter_value(&it)); bson_iter_next(&branch); i += 2) {
-      if (!parse_branch(p, e, i, bson_iter_value(&branch))) return false;
+      if (!parse_branch(p, e, i, bson_iter_value(&branch), is_decided)) return false;
+      is_decided |= is_always(e->args[i], true);
     }
   }
-  if (e->args[2 * n]) return true;
-  for (size_t i = 0; i < 2 * n; i += 2) {
-    if (!expr_is_checked(p, e->args[i]) || expr_truthy(&e->args[i]->constant)) return true;
+  return true;
+}
+
+// Removes the branches with constant cases, so that the $switch is folded if only a constant remains. The result of a
+// true case becomes the default.
+static bool check_switch(struct expr_parser *p, struct expression *e) {
+  struct expression *otherwise = e->args[e->n - 1];
+  size_t kept = 0;
+  for (size_t i = 0; i + 1 < e->n; i += 2) {
+    if (!expr_is_checked(p, e->args[i])) {
+      e->args[kept++] = e->args[i];
+      e->args[kept++] = e->args[i + 1];
+    } else if (is_always(e->args[i], true)) {
+      otherwise = e->args[i + 1];
+      break;
+    }
   }
-  return error_set(p->err, 40069,
+  e->args[kept] = otherwise;
+  e->n = kept + 1;
+  return kept || otherwise ||
+         error_set(p->err, 40069,
                    "Cannot execute a switch statement where all the cases evaluate to false without a default");
 }
 
 const struct expr_operator EXPR_CONDITIONAL[] = {
     {"$cond", NULL, 3, 3, .eval = eval_cond, .parse = parse_cond, .check = check_cond},
     {"$ifNull", NULL, 0, EXPR_VARIADIC, .eval = eval_if_null, .check = check_if_null},
-    {"$switch", NULL, 1, 1, .eval = eval_switch, .parse = parse_switch},
+    {"$switch", NULL, 1, 1, .eval = eval_switch, .parse = parse_switch, .check = check_switch},
     {NULL},
 };

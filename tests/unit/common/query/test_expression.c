@@ -147,6 +147,15 @@ static void comparison_and_logic(void **state) {
       {"{'$ifNull': ['$i', 'x']}", "5"},
       {"{'$switch': {'branches': [{'case': false, 'then': 1}, {'case': '$t', 'then': 2}]}}", "2"},
       {"{'$switch': {'branches': [{'case': false, 'then': 1}], 'default': '$i'}}", "5"},
+      // A constant case hides the errors of the operands that it rules out.
+      {"{'$switch': {'branches': [{'case': {'$isNumber': 'a'}, 'then': {'$round': 'a'}}], 'default': 1}}", "1"},
+      {"{'$switch': {'branches': [{'then': {'$abs': 'a'}, 'case': null}, {'case': '$t', 'then': 2}]}}", "2"},
+      {"{'$switch': {'branches': [{'case': 1, 'then': '$i'}, {'case': {'$abs': 'a'}, 'then': {'$abs': 'a'}}]}}", "5"},
+      {"{'$switch': {'branches': [{'case': {'$ifNull': [null, false, '$t']}, 'then': {'$abs': 'a'}}], 'default': 1}}",
+       "1"},
+      {"{'$switch': {'branches': [{'case': {'$switch': {'branches': [{'case': false, 'then': '$t'}], 'default': 0}},"
+       " 'then': {'$abs': 'a'}}], 'default': 1}}",
+       "1"},
       {"{'$cond': [true, 1, {'$size': '$nothing'}]}", "1"},
   };
   CHECK(cases);
@@ -404,6 +413,8 @@ static void errors(void **state) {
       {"{'$filter': {'cond': 1}}", 28648, "Missing 'input' parameter to $filter"},
       {"{'$cond': {'if': 1, 'then': 2}}", 17082, "Missing 'else' parameter to $cond"},
       {"{'$switch': {'branches': []}}", 40068, "$switch requires at least one branch."},
+      {"{'$switch': {'branches': [{'case': false, 'then': {'$none': 1}}], 'default': 1}}", 168, "Unrecognized"},
+      {"{'$switch': {'branches': [{'case': '$t', 'then': 1}, {'case': 1, 'then': {'$abs': 'a'}}]}}", 28765, "$abs"},
       {"{'$switch': {'branches': [{'case': false, 'then': 1}]}}", 40069, "all the cases evaluate to false"},
       {"{'$toInt': 'x'}", ERR_ConversionFailure, "Failed to parse number 'x' in $convert with no onError value"},
       {"{'$toInt': 1e20}", ERR_ConversionFailure, "Conversion would overflow target type"},
