@@ -133,30 +133,15 @@ bool fail_point_pause(struct operation *op, enum fail_point point, struct error 
                    "mode must be 'off', 'alwaysOn', {times: n}, {skip: n} or {activationProbability: p}");
 }
 
-// Rejects the fields that fail_command.c does not implement. The other fail points ignore their data.
+// Rejects the fields that take effect on MongoDB but that fail_command.c does not implement. Like MongoDB, a fail point
+// ignores all other fields that it does not know.
 [[nodiscard]] static bool check_data(enum fail_point point, const bson_t *data, struct error *err) {
-  static const char *const known[] = {"failCommands",
-                                      "failAllCommands",
-                                      "appName",
-                                      "errorCode",
-                                      "errorLabels",
-                                      "closeConnection",
-                                      "blockTimeMS",
-                                      "blockConnection",
-                                      "writeConcernError",
-                                      "namespace",
-                                      "failInternalCommands",
-                                      "failBeforeCommitExceptionCode",
-                                      NULL};
-  if (point != FAIL_failCommand && point != FAIL_failGetMoreAfterCursorCheckout &&
-      point != FAIL_onPrimaryTransactionalWrite)
-    return true;
-  for (bson_iter_t it = doc_iter(data); bson_iter_next(&it);) {
-    const char *const *name = known;
-    while (*name != NULL && strcmp(*name, bson_iter_key(&it)) != 0) name++;
-    if (*name == NULL) return error_set(err, ERR_BadValue, "failCommand: data.%s is not supported", bson_iter_key(&it));
-  }
-  return true;
+  if (point != FAIL_failCommand && point != FAIL_failGetMoreAfterCursorCheckout) return true;
+  const char *field = NULL;
+  if (doc_has(data, "threadName")) field = "threadName";
+  if (doc_bool(data, "failLocalClients", false)) field = "failLocalClients";
+  if (point == FAIL_failCommand && doc_has(data, "errorExtraInfo")) field = "errorExtraInfo";
+  return !field || error_set(err, ERR_BadValue, "%s: data.%s is not supported", fail_point_name(point), field);
 }
 
 [[nodiscard]] static bool configure(struct request *r, bson_t *reply, struct error *err) {

@@ -29,6 +29,11 @@ test('failCommand takes a probability, and can fail all commands', async t => {
   }
   await configure(port, 'alwaysOn', { failAllCommands: true, appName: 'another', ...failure });
   assert.equal((await admin(port, { ping: 1 })).ok, 1);
+
+  const unknown = { codeName: 'UnknownError', errmsg: 'injected' };
+  for (const configureFailPoint of ['failGetMoreAfterCursorCheckout', 'onPrimaryTransactionalWrite', 'failCommand'])
+    assert.equal((await admin(port, { configureFailPoint, mode: { times: 1 }, data: { failCommands: ['ping'], ...failure, ...unknown } })).ok, 1);
+  assert.equal((await admin(port, { ping: 1 })).code, 8);
 });
 
 test('the tools report and repair daemons whose commands all fail', async t => {
@@ -45,6 +50,13 @@ test('the tools report and repair daemons whose commands all fail', async t => {
   assert.equal((await admin(ports.mongos, { shardletFault: 'continue' })).ok, 1);
   await cluster.restart('sh1');
   assert.equal((await admin(ports.sh1, { ping: 1 })).ok, 1);
+});
+
+test('failCommand rejects the fields that only MongoDB implements', async t => {
+  const server = await new Server('mongod', { argv: ['--setParameter', 'enableTestCommands=1'] }).start();
+  t.after(() => server.stop());
+  for (const data of [{ threadName: 'conn1' }, { errorExtraInfo: {} }, { failLocalClients: true }])
+    assert.match((await configure(server.port, 'alwaysOn', data)).errmsg, new RegExp(`${Object.keys(data)} is not supported`));
 });
 
 test('failAllCommands and a delay spare new replication connections', async t => {
