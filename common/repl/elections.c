@@ -9,6 +9,7 @@
 #include "common/net/loop/period.h"
 #include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
+#include "common/net/remote/realistic.h"
 #include "common/repl/caught_up.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/arbiter.h"
@@ -152,6 +153,17 @@ size_t standing_rank(const struct repl *r, uint64_t excluded) {
   return rank;
 }
 
+// Returns the checks for which a member waits before it may take over for its priority. On MongoDB, that takes one
+// election timeout, and one more for each member with a higher priority, even if that member is down.
+static int64_t takeover_delay_checks(const struct repl *r, const struct member *successor) {
+  if (!realistic_failures) return 0;
+  const struct members *m = consensus_members(r->consensus);
+  double priority = priority_of(r, successor->address);
+  int64_t timeouts = 1;
+  for (const struct member *c = m->list; c < m->list + m->n; c++) timeouts += priority_of(r, c->address) > priority;
+  return timeouts * failover_duration_ms(r) / period_effective_ms(CHECK_MS);
+}
+
 // Transfers the leadership to a member that has space and has kept up for a while. That member needs a higher priority,
 // unless it would accept writes for which this primary lacks the space. A paused primary keeps its role, because a
 // successor would accept writes.
@@ -159,8 +171,10 @@ static void consider_takeover(struct repl *r) {
   bool for_space = full_disk_favors_transfer(r);
   double above = for_space ? 0 : priority_of(r, r->self);
   const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, 0, above, UNHINDERED) : NULL;
-  r->election.takeover_checks = is_ready(r, m) ? r->election.takeover_checks + 1 : 0;
-  if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
+  int64_t delay = m && !for_space ? takeover_delay_checks(r, m) : 0, checks = r->election.takeover_checks + 1;
+  // The member may catch up during its delay, so a backlog does not restart that.
+  r->election.takeover_checks = (int)(is_ready(r, m) ? checks : BSON_MIN(checks, delay));
+  if (r->election.takeover_checks < delay + TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;
   backoff_note_transfer(&r->election.backoff, m->id, loop_now_ms(r->loop) + (int64_t)r->election.timeout_ms);
   if (for_space)

@@ -4,6 +4,8 @@
 // from every fault by itself. These are all its effects:
 //
 // - If failoverTimeMillis is 0, a failover takes the set's electionTimeoutMillis, which is then 10 s by default.
+// - A member with a higher priority waits for the duration of a failover before it takes over, and as long again for each
+//   member whose priority is higher still.
 // - A frozen member receives requests for 20 s after its last reply, but a primary only until it is replaced. A client's
 //   request that has reached a frozen member waits until that member resumes or exits, or until the request's limit ends.
 // - DDL commands, migrations, two-phase commits and other changes of the catalog wait for a frozen member in the same

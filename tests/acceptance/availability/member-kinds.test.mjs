@@ -11,6 +11,8 @@ import { until } from '../../support/wait.mjs';
 const OK = 0, MAX_TIME_EXPIRED = 50, WRITE_CONCERN_FAILED = 64;
 /** A command with this limit waits for an event that cannot happen, so no test depends on the limit's length. */
 const LIMIT_MS = 30;
+/** A takeover waits this long. A busy machine only lengthens that wait. */
+const FAILOVER_MS = 2500;
 
 // The members of a rack are not adjacent in the list, and the name of one rack begins with the name of another.
 const MEMBERS = {
@@ -25,7 +27,7 @@ const MODES = { threeZones: { zone: 3 }, twoZonesAndSsd: { zone: 2, disk: 1 }, t
 const VOTERS = ['a', 'b', 'c'], SECONDARIES = [...VOTERS, 'nonVoter'];
 
 const { members: servers } = await newStableCluster({ after }).replicaSet('mongod', 'set', Object.values(MEMBERS), {
-  argv: asOptions({ realisticFailures: true, enableTestCommands: true, syncFiles: false, writePeriodicNoops: false }),
+  argv: asOptions({ realisticFailures: true, failoverTimeMillis: FAILOVER_MS, enableTestCommands: true, syncFiles: false, writePeriodicNoops: false }),
   settings: { electionTimeoutMillis: ELECTION_TIMEOUT_MS, getLastErrorModes: MODES },
 });
 const set = Object.fromEntries(Object.keys(MEMBERS).map((name, i) => [name, clientOf({ host: servers[i].hostPort })])), { primary } = set;
@@ -151,6 +153,8 @@ test('a primary steps down in favour of the highest priority, and its own priori
   await primary.run(insert(allOf(SECONDARIES)));
   await primary.run({ replSetStepDown: 3600, secondaryCatchUpPeriodSecs: 60 });
   assert.deepEqual(await election(set.b), ['stepUpRequestSkipDryRun', 'primary']);
+  const thawed = performance.now();
   await primary.run({ replSetFreeze: 0 });
   assert.deepEqual(await election(primary), ['priorityTakeover', 'b']);
+  assert.ok(performance.now() - thawed >= FAILOVER_MS, 'the takeover waits for the duration of a failover');
 });
