@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/sharding/zone_rows.h"
 
 bool view_config_call(struct operation *op, struct balancer_term *term, const char *db, const bson_t *body,
                       const bson_t **reply, struct error *err) {
@@ -184,9 +185,8 @@ void view_forget(struct balancer_term *term, const char *ns) {
 
 [[nodiscard]] static bool open_zones(struct operation *op, struct balancer_term *term, struct collection_view *c,
                                      struct error *err) {
-  bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
+  bson_t *filter = zone_rows_filter(op->arena, c->type.ns, false), *sort = arena_bson(op->arena);
   const bson_t **docs;
-  bson_append_utf8(filter, "ns", -1, c->type.ns, -1);
   bson_append_int32(sort, "min", -1, 1);
   if (!catalog_find(op, term->config, "tags", filter, sort, 0, &docs, &c->n_zones, err)) return false;
   const struct shard_key *key = chunk_map_key(c->routing->chunks);

@@ -3,6 +3,8 @@
 
 #include "common/base/string_list.h"
 #include "common/bson/doc.h"
+#include "common/sharding/zone_rows.h"
+#include "configsvr/catalog/zone_lists.h"
 
 bool catalog_read_doc(struct config_server *cs, struct arena *a, const char *ns, const char *id, const bson_t **doc) {
   bson_value_t value = value_str(id);
@@ -56,18 +58,22 @@ bool catalog_read_shards(struct config_server *cs, struct arena *a, struct shard
   return true;
 }
 
-bool catalog_read_tags(struct config_server *cs, struct arena *a, const char *ns, struct tag_type **out, size_t *n,
-                       struct error *err) {
+bool zone_read_rows(struct config_server *cs, struct arena *a, const char *ns, bool ignored, struct tag_type **out,
+                    size_t *n, struct error *err) {
   const bson_t **docs;
-  bson_t *filter = arena_bson(a), *sort = arena_bson(a);
-  bson_append_utf8(filter, "ns", -1, ns, -1);
+  bson_t *sort = arena_bson(a);
   bson_append_int32(sort, "min", -1, 1);
-  *n = local_find(&cs->node, a, "config.tags", filter, sort, 0, &docs);
+  *n = local_find(&cs->node, a, "config.tags", zone_rows_filter(a, ns, ignored), sort, 0, &docs);
   *out = arena_alloc(a, *n * sizeof **out);
   for (size_t i = 0; i < *n; i++) {
     if (!tag_type_parse(a, docs[i], &(*out)[i], err)) return error_prefix(err, "config.tags of %s", ns);
   }
   return true;
+}
+
+bool catalog_read_tags(struct config_server *cs, struct arena *a, const char *ns, struct tag_type **out, size_t *n,
+                       struct error *err) {
+  return zone_read_rows(cs, a, ns, false, out, n, err);
 }
 
 bool catalog_read_settings(struct config_server *cs, struct arena *a, struct balancer_settings *out,

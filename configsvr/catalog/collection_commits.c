@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/query/buckets.h"
+#include "common/sharding/zone_rows.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/catalog/collection_parts.h"
 #include "configsvr/commands.h"
@@ -79,27 +80,43 @@ static bool is_key_prefix(const struct shard_key *key, const bson_t *bound) {
   return true;
 }
 
+// Marks the ranges on a time series' own name as ignored (zone_rows.h). config.tags allows only one range of a
+// collection to start at a bound, so those that start where one of `zones` does are deleted.
+[[nodiscard]] static bool ignore_own_zones(struct commit *c, const char *ns, const struct tag_type *zones, size_t n,
+                                           struct error *err) {
+  struct tag_type *own;
+  size_t n_own;
+  if (!catalog_read_tags(c->cs, c->arena, ns, &own, &n_own, err)) return false;
+  for (const struct tag_type *z = own; z < own + n_own; z++) {
+    if (zone_starting_at(zones, n, z->min) ? !delete_tag(c, z, err)
+                                           : !commit_put(c, "config.tags", zone_row_doc(c->arena, z, true), err))
+      return false;
+  }
+  return true;
+}
+
 // Completes the bounds of the zones that were defined with a prefix of the shard key. updateZoneKeyRange completes its
-// arguments from now on, so it could not find these ranges otherwise. If a time series has zones on system.buckets.NAME,
-// they replace those on its own name.
+// arguments from now on, so it could not find these ranges otherwise. A time series gets the zones of
+// system.buckets.NAME.
 [[nodiscard]] static bool complete_zones(struct commit *c, const struct create *x, struct error *err) {
+  const bson_t *series = x->coll.time_series;
   struct shard_key key;
   struct tag_type *zones;
-  size_t n = 0;
-  if (!shard_key_parse(c->arena, x->coll.key, &key, err)) return false;
-  if (x->coll.time_series && !catalog_read_tags(c->cs, c->arena, buckets_namespace(c->arena, x->ns), &zones, &n, err))
+  size_t n = 0, n_changed = 0;
+  if (!shard_key_parse(c->arena, x->coll.key, &key, err) ||
+      !catalog_read_tags(c->cs, c->arena, series ? buckets_namespace(c->arena, x->ns) : x->ns, &zones, &n, err))
     return false;
-  bool of_buckets = n > 0;
-  if (of_buckets ? !delete_tags(c, x->ns, err) : !catalog_read_tags(c->cs, c->arena, x->ns, &zones, &n, err))
-    return false;
-  for (size_t i = 0; i < n; i++) {
-    struct tag_type *z = &zones[i];
-    if (of_buckets) tag_type_move_to_series(c->arena, x->ns, x->coll.time_series, z);
+  for (struct tag_type *z = zones; z < zones + n; z++) {
+    if (series) tag_type_move_to_series(c->arena, x->ns, series, z);
     bool is_complete = shard_key_is_bound(&key, z->min) && shard_key_is_bound(&key, z->max);
     if (!is_complete && is_key_prefix(&key, z->min) && is_key_prefix(&key, z->max))
       tag_type_complete(c->arena, &key, z);
-    else if (!of_buckets)
+    else if (!series)
       continue;
+    zones[n_changed++] = *z;
+  }
+  if (series && !ignore_own_zones(c, x->ns, zones, n_changed, err)) return false;
+  for (const struct tag_type *z = zones; z < zones + n_changed; z++) {
     bool is_empty = chunk_bound_compare(z->min, z->max) == 0; // such as {a: 1} to {a: 1, b: MinKey}
     if (is_empty ? !delete_tag(c, z, err) : !commit_put(c, "config.tags", tag_type_doc(c->arena, z), err)) return false;
   }

@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/sharding/shard_key.h"
+#include "configsvr/catalog/zone_lists.h"
 
 enum { NEW_CHUNKS_MAX = 100000 };
 
@@ -113,9 +114,11 @@ bool delete_tag(struct commit *c, const struct tag_type *tag, struct error *err)
 bool delete_tags(struct commit *c, const char *ns, struct error *err) {
   struct tag_type *tags;
   size_t n;
-  if (!catalog_read_tags(c->cs, c->arena, ns, &tags, &n, err)) return false;
-  for (size_t i = 0; i < n; i++)
-    if (!delete_tag(c, &tags[i], err)) return false;
+  for (int ignored = 0; ignored < 2; ignored++) {
+    if (!zone_read_rows(c->cs, c->arena, ns, ignored, &tags, &n, err)) return false;
+    for (size_t i = 0; i < n; i++)
+      if (!delete_tag(c, &tags[i], err)) return false;
+  }
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/query/buckets.h"
+#include "common/sharding/zone_rows.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/catalog/collection_parts.h"
@@ -92,6 +93,7 @@ bool config_remove_shard_from_zone(struct request *r, bson_t *reply, struct erro
 struct range {
   const char *ns, *zone; // a NULL zone removes the range's assignment
   const bson_t *min, *max;
+  bool ignored; // the command names a sharded time series instead of its buckets (zone_rows.h)
 };
 
 // If the collection is sharded, checks that the bounds are prefixes of its shard key, and extends them to the whole
@@ -104,7 +106,7 @@ struct range {
   *min = x->min;
   *max = x->max;
   if (!catalog_read_collection(c->cs, c->arena, x->ns, &coll, &found, err)) return false;
-  if (!found || coll.unsplittable) return true;
+  if (!found || coll.unsplittable || x->ignored) return true;
   if (!shard_key_parse(c->arena, coll.key, &key, err)) return false;
   const bson_t *bounds[] = {x->min, x->max};
   for (size_t i = 0; i < 2; i++) {
@@ -135,7 +137,7 @@ struct range {
   struct tag_type *tags;
   size_t n;
   *found = false;
-  if (!catalog_read_tags(c->cs, c->arena, x->ns, &tags, &n, err)) return false;
+  if (!zone_read_rows(c->cs, c->arena, x->ns, x->ignored, &tags, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
     if (chunk_bound_compare(tags[i].min, min) == 0 && chunk_bound_compare(tags[i].max, max) == 0) {
       *same = tags[i];
@@ -199,11 +201,43 @@ struct range {
   return true;
 }
 
+[[nodiscard]] static bool note_ignored(struct commit *c, struct range *x, struct error *err) {
+  struct collection_type coll;
+  bool found;
+  if (!catalog_read_collection(c->cs, c->arena, x->ns, &coll, &found, err)) return false;
+  x->ignored = found && !coll.unsplittable && coll.time_series;
+  return true;
+}
+
+// Handles a removal that has found no range. config.tags shows the zones of the buckets under the series' own name, so a
+// client that has copied such a row must learn that the zone remains.
+[[nodiscard]] static bool check_not_of_buckets(struct commit *c, const struct range *x, struct error *err) {
+  struct range of_buckets = {.ns = x->ns, .min = x->min, .max = x->max};
+  struct tag_type row;
+  bool found = false;
+  if (x->ignored && !find_literal_row(c, &of_buckets, &row, &found, err)) return false;
+  return !found || error_set(err, ERR_IllegalOperation, "To remove this range of a time series from its zone, name %s",
+                             buckets_namespace(c->arena, x->ns));
+}
+
+// Only one range of a collection can start at a bound, so an ignored range gives way to one that takes effect.
+[[nodiscard]] static bool put_row(struct commit *c, const struct range *x, const struct tag_type *row,
+                                  struct error *err) {
+  struct tag_type *others;
+  size_t n;
+  if (!zone_read_rows(c->cs, c->arena, x->ns, !x->ignored, &others, &n, err)) return false;
+  const struct tag_type *rival = zone_starting_at(others, n, row->min);
+  if (rival && x->ignored) return true;
+  return (!rival || delete_tag(c, rival, err)) &&
+         commit_put(c, "config.tags", zone_row_doc(c->arena, row, x->ignored), err) && log_range(c, x, row, err);
+}
+
 [[nodiscard]] static bool commit_range(struct commit *c, void *args, struct error *err) {
   struct range copy = *(const struct range *)args, *x = &copy;
   const bson_t *min, *max;
   struct tag_type row;
   bool found, exists;
+  if (!note_ignored(c, x, err)) return false;
   if (x->zone) {
     if (!zone_exists(c, x->zone, &exists, err)) return false;
     if (!exists) return error_set(err, ERR_ZoneNotFound, "zone %s does not exist", x->zone);
@@ -217,11 +251,11 @@ struct range {
                      doc_text(c->arena, max));
   }
   if (!find_row(c, x, min, max, &row, &found, err)) return false;
-  if (!x->zone) return !found || remove_row(c, x, &row, err);
+  if (!x->zone) return found ? remove_row(c, x, &row, err) : check_not_of_buckets(c, x, err);
   if (found && strcmp(row.tag, x->zone) == 0) return true;
   if (!found) row = (struct tag_type){.ns = x->ns, .min = min, .max = max};
   row.tag = x->zone;
-  return commit_put(c, "config.tags", tag_type_doc(c->arena, &row), err) && log_range(c, x, &row, err);
+  return put_row(c, x, &row, err);
 }
 
 bool config_update_zone_key_range(struct request *r, bson_t *reply, struct error *err) {

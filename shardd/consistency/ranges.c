@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/shard_key.h"
+#include "common/sharding/zone_rows.h"
 
 struct walk { // a scan of chunks or zones, in the order of their lower bounds
   const char *ns;
@@ -86,7 +87,7 @@ bool ranges_check(struct operation *op, struct shard *sh, const bson_t *row, str
                   struct bson_array *findings, struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct walk w = {.ns = doc_str(row, "_id", ""), .owners = owners, .findings = findings, .scratch = scratch};
-  bson_t *chunks = arena_bson(op->arena), *zones = arena_bson(op->arena), *by_min = arena_bson(op->arena), pattern;
+  bson_t *chunks = arena_bson(op->arena), *by_min = arena_bson(op->arena), pattern;
   bool unsharded = doc_bool(row, "unsplittable", false);
   uint8_t uuid[16];
   if (!doc_uuid(row, "uuid", uuid) || !doc_doc(row, "key", &pattern) ||
@@ -94,7 +95,7 @@ bool ranges_check(struct operation *op, struct shard *sh, const bson_t *row, str
     return error_set(err, ERR_FailedToParse, "the document of %s in config.collections lacks a UUID or a shard key",
                      w.ns);
   doc_append_uuid(chunks, "uuid", uuid);
-  BSON_APPEND_UTF8(zones, "ns", w.ns);
+  const bson_t *zones = zone_rows_filter(op->arena, w.ns, false);
   BSON_APPEND_INT32(by_min, "min", 1);
   if (!catalog_scan(op, sh->config, &(struct catalog_query){"chunks", chunks, by_min, 0}, check_chunk, &w, err))
     return false;

@@ -11,6 +11,7 @@
 #include "common/net/loop/trace.h"
 #include "common/net/remote/frozen.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/sharding/zone_rows.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/ddl_send.h"
@@ -304,9 +305,8 @@ bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, cons
 
 bool ddl_zones_of(struct operation *op, struct shard *sh, const char *ns, struct tag_type **zones, size_t *n,
                   struct error *err) {
-  bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
+  bson_t *filter = zone_rows_filter(op->arena, ns, false), *sort = arena_bson(op->arena);
   const bson_t **docs;
-  BSON_APPEND_UTF8(filter, "ns", ns);
   BSON_APPEND_INT32(sort, "min", 1);
   if (!catalog_find(op, sh->config, "tags", filter, sort, 0, &docs, n, err)) return false;
   *zones = arena_alloc(op->arena, (*n + 1) * sizeof **zones);

@@ -158,16 +158,16 @@ bool ddl_resume_create(struct operation *op, struct shard *sh, const char *ns, c
 
 // --- steps 1 to 3 ---
 
-// The zones of system.buckets.NAME take precedence for a time series. The commit gives them the series' own names.
+// Only the zones of system.buckets.NAME apply to a time series. The commit gives them the series' own names.
 [[nodiscard]] static bool read_zones(struct operation *op, struct shard *sh, const struct shard_collection *x,
                                      struct tag_type **zones, size_t *n, struct error *err) {
   const struct collection *c = store_collection(sh->node.store, x->ns);
   bson_t view;
   const bson_t *series = c && doc_doc(c->options, "timeseries", &view) ? doc_copy(op->arena, &view) : x->time_series;
-  *n = 0;
-  if (series && !ddl_zones_of(op, sh, buckets_namespace(op->arena, x->ns), zones, n, err)) return false;
+  if (!series) return ddl_zones_of(op, sh, x->ns, zones, n, err);
+  if (!ddl_zones_of(op, sh, buckets_namespace(op->arena, x->ns), zones, n, err)) return false;
   for (size_t i = 0; i < *n; i++) tag_type_move_to_series(op->arena, x->ns, series, &(*zones)[i]);
-  return *n > 0 || ddl_zones_of(op, sh, x->ns, zones, n, err);
+  return true;
 }
 
 [[nodiscard]] static bool first_chunks(struct operation *op, struct shard *sh, struct shard_collection *x,

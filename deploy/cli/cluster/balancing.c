@@ -189,7 +189,9 @@ const char *balancing_forecast(struct operation *op, const struct cluster_access
     return "Nothing will move to it, because the balancer is stopped. sh.startBalancer() starts it.";
   if (has_classic_policy(op, c)) return "The balancer will even out the numbers of chunks.";
   const bson_t *collections = settings ? read_config(op, c, "collections") : NULL;
-  const bson_t *zones = collections ? read_config(op, c, "tags") : NULL;
+  static const char zones_query[] =
+      "{\"find\": \"tags\", \"filter\": {\"ignored\": null}, \"batchSize\": 1000000, \"singleBatch\": true}";
+  const bson_t *zones = collections ? query(op, c, "config", zones_query) : NULL;
   const bson_t *jumbo = zones ? jumbo_collections(op, c) : NULL;
   const bson_t *sizes = jumbo ? query(op, c, "admin", sizes_query) : NULL;
   if (!sizes) return "The balancer can now move data to it. The sizes of the collections could not be read.";

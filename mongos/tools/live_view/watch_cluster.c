@@ -3,6 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "mongos/tools/live_view/internal.h"
+#include "common/sharding/zone_rows.h"
 #include "mongos/tools/live_view/key_json.h"
 
 enum { ROUND_MS = 1000, ASK_MS = 3000, MAX_ZONE_RANGES = 200 };
@@ -25,11 +26,10 @@ static bool add_shard_states(struct operation *op, struct view *v, struct buf *t
 
 // Appends a collection's name and the array of its zones' ranges.
 static bool add_zone_ranges(struct operation *op, struct view *v, const char *ns, struct buf *to) {
-  bson_t *filter = arena_bson(op->arena), min, max;
+  bson_t *filter = zone_rows_filter(op->arena, ns, false), min, max;
   const bson_t **rows;
   size_t n;
   struct error err;
-  BSON_APPEND_UTF8(filter, "ns", ns);
   if (!catalog_find(op, v->rt->config, "tags", filter, NULL, MAX_ZONE_RANGES, &rows, &n, &err)) return false;
   json_text(to, ns);
   buf_printf(to, ":[");

@@ -314,6 +314,33 @@ test('zones and the commands on chunks accept the names of the buckets', async (
   assert.deepEqual(await zones(), []);
 });
 
+test('a zone on the own name of a time series is stored and ignored', async () => {
+  const own = 'weather.misnamed', buckets = 'weather.system.buckets.misnamed', config = router.db('config');
+  const zone = (ns, field, min, name = 'far') => admin.command({ updateZoneKeyRange: ns, min: { [field]: min }, max: { [field]: min + 1 }, zone: name });
+  const rows = async () => (await config.collection('tags').find({ ns: own }).toArray()).map(row => `${Object.values(row.min)} ${row.ignored ?? false}`).sort();
+  const violation = async () => (await admin.command({ balancerCollectionStatus: buckets })).firstComplianceViolation;
+  await admin.command({ addShardToZone: 'sh2', zone: 'far' });
+  for (const min of [1, 3]) await zone(own, 'm.sensor', min);
+  await zone(buckets, 'meta.sensor', 3);
+  await admin.command({ shardCollection: own, key: { 'm.sensor': 1 }, timeseries });
+  await zone(own, 'm.sensor', 5);
+  await zone(own, 'other', 7);
+  assert.deepEqual(await rows(), ['1 true', '3 false', '5 true', '7 true']);
+  const { uuid } = await config.collection('collections').findOne({ _id: own });
+  assert.equal(await config.collection('chunks').countDocuments({ uuid }), 3);
+  assert.equal(await violation(), undefined);
+  assert.deepEqual(await db.runCursorCommand({ checkMetadataConsistency: 'misnamed' }).toArray(), []);
+
+  await zone(buckets, 'meta.sensor', 5);
+  assert.equal(await violation(), 'zoneViolation');
+  await assert.rejects(zone(own, 'm.sensor', 5, null), { code: 20, message: /system.buckets.misnamed/ });
+  await zone(own, 'm.sensor', 1, null);
+  await zone(own, 'm.sensor', 3);
+  assert.deepEqual(await rows(), ['3 false', '5 false', '7 true']);
+  await db.collection('misnamed').drop();
+  assert.deepEqual(await rows(), []);
+});
+
 test('a drop of the buckets fails, and names the time series', async () => {
   await filled('kept');
   await assert.rejects(buckets('kept').drop(), { code: 73, message: /Drop the time series weather.kept/ });
