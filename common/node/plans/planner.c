@@ -378,7 +378,6 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   match_begin_planning(q->match);
   if (!check_query(q, err) || !bind_text(c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
-  if (r.n == 1 && tries && !hinted && !g.required && series_is_mostly_read(&g, r.list)) r.n = 0;
   // Parse Server reads "field=NAME " from this message to create the missing index.
   if (!r.n && g.required && !(near && q->near_may_scan))
     return error_set(err, ERR_NoQueryExecutionPlans,

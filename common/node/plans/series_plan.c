@@ -1,7 +1,6 @@
 // See series_plan.h.
 #include "common/node/plans/series_plan.h"
 
-#include <math.h>
 #include <string.h>
 
 #include "common/base/tunables.h"
@@ -9,7 +8,6 @@
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/query/index/index_form.h"
 #include "common/query/metadata.h"
-#include "common/store/reads/scan.h"
 
 static bool orders_series(const struct index *i, const char *meta_field) {
   bson_iter_t first;
@@ -22,32 +20,6 @@ static bool is_large(const struct collection *c) {
   int64_t measurements = 0;
   for (size_t i = 0; i < c->n_files; i++) measurements += c->files[i]->count;
   return measurements >= tunables.series_plan_from;
-}
-
-// Returns the earliest or the latest time in the index, or NaN.
-static double end_of(const struct planning *g, const struct index *by_time, bool backward) {
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct scan *s = scan_open(a, (struct collection *)g->collection,
-                             &(struct scan_spec){by_time, .backward = backward, .by_order = true});
-  struct scan_row row;
-  bson_iter_t it;
-  const bson_t *doc = scan_next(s, &row, &(struct error){0}) ? scan_document(s, &row) : NULL;
-  return doc && doc_get(doc, doc_first_key(by_time->key), &it) && BSON_ITER_HOLDS_DATE_TIME(&it)
-             ? (double)bson_iter_date_time(&it)
-             : NAN;
-}
-
-bool series_is_mostly_read(const struct planning *g, const struct candidate *c) {
-  const struct query *q = g->query;
-  const struct field_bounds *b = c->plan.bounds.fields;
-  if (!c->index->id || !index_is_internal(g->collection, c->index) || q->sort || q->limit || q->distinct ||
-      c->plan.keys.alone || b->n != 1 || !is_large(g->collection))
-    return false;
-  const bson_value_t *low = &b->intervals->low, *high = &b->intervals->high;
-  if (low->value_type != BSON_TYPE_DATE_TIME || high->value_type != BSON_TYPE_DATE_TIME) return false;
-  double first = end_of(g, c->index, false), last = end_of(g, c->index, true);
-  return fmin(last, (double)high->value.v_datetime) - fmax(first, (double)low->value.v_datetime) >
-         (last - first) * 2 / 3;
 }
 
 bool series_plan_consider(const struct planning *g, const struct plan *first, struct candidate *out) {

@@ -10,8 +10,5 @@
 
 // Returns false if the query, the collection or the plan `first` does not admit this rival. Does not yield.
 bool series_plan_consider(const struct planning *g, const struct plan *first, struct candidate *out);
-// Returns true if the candidate is the internal time index, and its range covers so much of the series' time that a
-// collection scan is probably faster. Does not yield.
-bool series_is_mostly_read(const struct planning *g, const struct candidate *c);
 
 #endif

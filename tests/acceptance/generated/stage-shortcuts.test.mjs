@@ -506,12 +506,9 @@ test('a router returns nothing for a missing database, except that $collStats fa
   assert.deepEqual((await onAbsent({ $match: {} })).cursor.firstBatch, []);
 });
 
-test('a time series is scanned if a range covers most of its time', async () => {
+test('a range of time reads only its measurements, even after a wrong date', async () => {
   await member('db', { create: 'ranges', timeseries: { timeField: 'at', metaField: 'm' } });
-  await member('db', { insert: 'ranges', documents: times(2000, n => ({ at: new Date(n), m: n % 7, n })) });
-  for (const [from, to, more, found, read] of [[100, 1900, [], 1800, 2000], [-9999, 500, [], 500, 500], [1500, 9999, [], 500, 500],
-    [100, 1900, [{ $limit: 5 }], 5, 5], [100, 1900, [{ $sort: { at: 1 } }], 1800, 1800]]) {
-    const before = await examined(), results = await aggregate(member, 'ranges', [{ $match: { at: { $gte: new Date(from), $lt: new Date(to) } } }, ...more]);
-    assert.deepEqual([results.length, await examined() - before], [found, read]);
-  }
+  await member('db', { insert: 'ranges', documents: [...times(2000, n => ({ at: new Date(n), m: n % 7, n })), { at: new Date(1e9), m: 0 }] });
+  const before = await examined(), results = await aggregate(member, 'ranges', [{ $match: { at: { $gte: new Date(1970) } } }]);
+  assert.deepEqual([results.length, await examined() - before], [31, 31]);
 });
