@@ -21,7 +21,7 @@
 #include "common/node/indexes/key_owners.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
-#include "common/node/plans/planner.h"
+#include "common/node/plans/index_ranking.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/query/index/index_form.h"
 #include "common/sharding/shard_key.h"

@@ -8,7 +8,7 @@
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/indexes/partial_filter.h"
 #include "common/node/internal.h"
-#include "common/node/plans/planner.h"
+#include "common/node/plans/index_ranking.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/query/index/index_form.h"
 #include "common/query/type_names.h"

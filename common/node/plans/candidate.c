@@ -5,6 +5,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/node/internal.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/node/plans/plan_order.h"
 #include "common/query/geo/near.h"
@@ -63,9 +64,26 @@ static bool implies_condition(struct arena *a, const struct match *m, const stru
 }
 
 static bool filter_implies(struct arena *a, const struct match *m, const struct collation *c,
+                           const bson_t *partial_filter);
+
+// Returns true if the query implies all filters of an $and, or one filter of an $or.
+static bool implies_list(struct arena *a, const struct match *m, const struct collation *c, const bson_iter_t *list) {
+  bool any = !strcmp(bson_iter_key(list), "$or");
+  if ((!any && strcmp(bson_iter_key(list), "$and") != 0) || !BSON_ITER_HOLDS_ARRAY(list)) return false;
+  for (bson_iter_t it = iter_children(list); bson_iter_next(&it);) {
+    if (match_planning_is_late(m)) return false;
+    if (filter_implies(a, m, c, iter_child(a, &it)) == any) return any;
+  }
+  return !any;
+}
+
+static bool filter_implies(struct arena *a, const struct match *m, const struct collation *c,
                            const bson_t *partial_filter) {
   for (bson_iter_t it = doc_iter(partial_filter); bson_iter_next(&it);) {
-    if (bson_iter_key(&it)[0] == '$') return false;
+    if (bson_iter_key(&it)[0] == '$') {
+      if (!implies_list(a, m, c, &it)) return false;
+      continue;
+    }
     bson_t *condition = arena_bson(a);
     doc_append_iter(condition, NULL, &it);
     if (!implies_condition(a, m, c, bson_iter_key(&it), condition)) return false;

@@ -23,7 +23,7 @@ struct executor {
   struct plan *plan;
   struct plan_run *run; // points to `only`, or to one of the trial's runs
   struct plan_run only;
-  struct trial *trial;    // NULL: the plan has no rivals
+  struct trial *trial;    // NULL: neither the plan nor its branches have rivals
   struct near_rows *near; // orders the rows by distance; NULL = they come in the order of the scan
   bool in_ring;           // one of the rings of `near` is being scanned
   bool names_rows;
@@ -64,8 +64,9 @@ struct executor *executor_open(struct arena *a, struct node *n, struct collectio
   e->x.collection = collection_hold(a, c);
   e->ns = arena_strdup(a, c->ns);
   if (x && x->view && !(x->of_snapshot ? view_covers_owned : view_covers)(x->view, c->ns, c, err)) return NULL;
-  if (p->n_rivals) e->trial = trial_open(&e->x, p, err);
-  if (p->n_rivals ? !e->trial : !plan_run_open(e->run, &e->x, p, err)) return NULL;
+  bool tries = plan_has_trial(p);
+  if (tries) e->trial = trial_open(&e->x, p, err);
+  if (tries ? !e->trial : !plan_run_open(e->run, &e->x, p, err)) return NULL;
   if (!e->trial) count_use(e, p);
   if (p->by_distance && !p->empty) e->near = near_rows_new(a, p);
   arena_on_free(a, close_executor, e);
@@ -97,7 +98,7 @@ enum exec_status executor_choose(struct executor *e, const struct operation *op,
 }
 
 const struct trial *executor_trial(const struct executor *e) {
-  return e->trial;
+  return e->trial && e->trial->n > 1 ? e->trial : NULL;
 }
 
 void executor_name_rows(struct executor *e) {
@@ -116,8 +117,10 @@ void executor_limit(struct executor *e, int64_t n) {
 }
 
 static void each_run(struct executor *e, void (*fn)(struct plan_run *r)) {
-  if (!e->trial) fn(e->run);
-  for (size_t i = 0; e->trial && i < e->trial->n; i++) fn(&e->trial->entrants[i].run);
+  if (e->trial)
+    trial_each_run(e->trial, fn);
+  else
+    fn(e->run);
 }
 
 void executor_close(struct executor *e) {

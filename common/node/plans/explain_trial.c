@@ -7,7 +7,7 @@
 void explain_rejected(struct arena *a, const struct trial *t, const struct tree_shape *shape, bson_t *out) {
   struct bson_array list = {.bson = arena_bson(a)};
   for (size_t i = 0; t && i < t->n; i++) {
-    if (&t->entrants[i] == t->winner) continue;
+    if (&t->entrants[i] == t->winner || t->entrants[i].repeats) continue;
     struct plan_tree tree;
     bson_t *plan = arena_bson(a);
     plan_tree_make(&tree, t->x->query, &t->entrants[i].plan, shape);
@@ -38,7 +38,8 @@ void explain_tried(struct arena *a, const struct trial *t, const struct tree_sha
   struct bson_array list = {.bson = arena_bson(a)};
   if (t) bson_array_add(&list, tried(a, t->winner, *shape));
   for (size_t i = 0; t && i < t->n; i++) {
-    if (&t->entrants[i] != t->winner) bson_array_add(&list, tried(a, &t->entrants[i], *shape));
+    if (&t->entrants[i] != t->winner && !t->entrants[i].repeats)
+      bson_array_add(&list, tried(a, &t->entrants[i], *shape));
   }
   BSON_APPEND_ARRAY(out, "allPlansExecution", list.bson);
 }

@@ -15,6 +15,20 @@ void plan_set_ranges(struct arena *a, struct plan *p) {
   p->empty = p->n_ranges == 0;
 }
 
+void plan_join_branches(struct plan *p) {
+  p->keys.alone = true;
+  for (size_t i = 0; i < p->n_branches; i++) p->keys.alone &= p->branches[i].keys.alone;
+  if (p->ownership == OWNERSHIP_ON_KEY || p->ownership == OWNERSHIP_ON_DOC)
+    p->ownership = p->keys.alone ? OWNERSHIP_ON_KEY : OWNERSHIP_ON_DOC;
+}
+
+bool plan_has_trial(const struct plan *p) {
+  for (size_t i = 0; i < p->n_branches; i++) {
+    if (p->branches[i].n_rivals) return true;
+  }
+  return p->n_rivals > 0;
+}
+
 size_t plan_field(const struct plan *p, const char *path) {
   size_t i = 0;
   while (i < p->bounds.n_fields && strcmp(p->bounds.fields[i].path, path) != 0) i++;

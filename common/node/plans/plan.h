@@ -64,6 +64,9 @@ struct plan {
   size_t n_branches;
   struct plan *rivals; // other plans that may be better, which the executor tries (trial.h)
   size_t n_rivals;
+  // Set on a branch that has rivals, and on those rivals. Their trial counts only the documents that pass this part of
+  // the branch, because the matches of other branches say nothing about its index. It may be NULL.
+  const struct match *branch_filter;
 };
 
 enum {
@@ -74,6 +77,10 @@ enum {
 
 // Makes ranges and sieve from the bounds.
 void plan_set_ranges(struct arena *a, struct plan *p);
+// Updates the properties that the plan of an $or derives from its branches.
+void plan_join_branches(struct plan *p);
+// Returns true if the plan or one of its branches has rivals.
+bool plan_has_trial(const struct plan *p);
 // Returns the position of the index field with this path, or the number of fields if there is none.
 size_t plan_field(const struct plan *p, const char *path);
 // Records the plan for the log of slow commands.

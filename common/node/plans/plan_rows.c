@@ -18,6 +18,8 @@ struct branch {
   struct scan *scan; // Either `scan` or `view_scan` is set, unless the branch is closed or has nothing to read.
   struct view_scan *view_scan;
   int64_t past_keys, past_seeks; // the counts of the branch's closed scans
+  struct branch *spares;         // the unread scans of the branch's rivals, until plan_rows_settle()
+  size_t n_spares;
 };
 
 struct plan_rows {
@@ -41,11 +43,16 @@ static void count(struct plan_rows *r, size_t i) {
   r->counters[i].seeks = b->past_seeks + (b->scan ? scan_seeks(b->scan) : view_scan_seeks(b->view_scan));
 }
 
+static void close_scans(const struct branch *b) {
+  if (b->scan) scan_close(b->scan);
+  if (b->view_scan) view_scan_close(b->view_scan);
+  for (size_t i = 0; i < b->n_spares; i++) close_scans(&b->spares[i]);
+}
+
 static void close_branch(struct plan_rows *r, size_t i) {
   struct branch *b = &r->branches[i];
   count(r, i);
-  if (b->scan) scan_close(b->scan);
-  if (b->view_scan) view_scan_close(b->view_scan);
+  close_scans(b);
   *b = (struct branch){.plan = b->plan, .past_keys = r->counters[i].keys, .past_seeks = r->counters[i].seeks};
 }
 
@@ -61,6 +68,21 @@ static void close_branch(struct plan_rows *r, size_t i) {
   else
     b->scan = scan_open(r->arena, c, &spec);
   if (!r->view) scan_follow_relocations(b->scan);
+  return true;
+}
+
+[[nodiscard]] static bool open_plan(struct plan_rows *r, struct branch *b, const struct plan *p, struct error *err) {
+  b->plan = p;
+  return p->empty || p->by_distance || open_branch(r, r->collection, b, p->ranges, p->n_ranges, err);
+}
+
+[[nodiscard]] static bool open_spares(struct plan_rows *r, struct branch *b, struct error *err) {
+  if (!b->plan->n_rivals) return true;
+  b->n_spares = b->plan->n_rivals;
+  b->spares = arena_zalloc(r->arena, b->n_spares * sizeof *b->spares);
+  for (size_t i = 0; i < b->n_spares; i++) {
+    if (!open_plan(r, &b->spares[i], &b->plan->rivals[i], err)) return false;
+  }
   return true;
 }
 
@@ -85,11 +107,19 @@ struct plan_rows *plan_rows_open(struct arena *a, struct collection *c, struct v
     arena_on_free(a, free_heads, r);
   }
   for (size_t i = 0; i < r->n; i++) {
-    const struct plan *one = r->branches[i].plan = p->n_branches ? &p->branches[i] : p;
-    if (!one->empty && !one->by_distance && !open_branch(r, c, &r->branches[i], one->ranges, one->n_ranges, err))
-      return NULL;
+    if (!open_plan(r, &r->branches[i], p->n_branches ? &p->branches[i] : p, err)) return NULL;
+    if (p->n_branches && !open_spares(r, &r->branches[i], err)) return NULL;
   }
   return r;
+}
+
+void plan_rows_settle(struct plan_rows *r, size_t branch, size_t candidate) {
+  struct branch *b = &r->branches[branch], *from = candidate ? &b->spares[candidate - 1] : b;
+  struct branch chosen = {b->plan, from->scan, from->view_scan};
+  from->scan = NULL;
+  from->view_scan = NULL;
+  close_scans(b);
+  *b = chosen;
 }
 
 bool plan_rows_restart(struct plan_rows *r, const struct key_range *ranges, size_t n, struct error *err) {

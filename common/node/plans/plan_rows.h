@@ -29,6 +29,9 @@ struct plan_rows;
 [[nodiscard]] struct plan_rows *plan_rows_open(struct arena *a, struct collection *c, struct view *v,
                                                const struct plan *p, const bson_t *sort,
                                                const struct field_subset *fields, struct error *err);
+// Keeps the scan of one of a branch's candidates, and closes the others. Candidate 0 is the branch itself, and its
+// rivals follow. Call it before the first row is read, and store the chosen plan in the branch's place.
+void plan_rows_settle(struct plan_rows *r, size_t branch, size_t candidate);
 // Restarts a plan without branches on the given ranges, and keeps its counters. A plan that is ordered by distance has
 // no scan before this call.
 [[nodiscard]] bool plan_rows_restart(struct plan_rows *r, const struct key_range *ranges, size_t n, struct error *err);

@@ -120,6 +120,14 @@ static enum exec_status accept_match(struct plan_run *r, const struct exec_row *
   return EXEC_ROW;
 }
 
+// Returns true if the plan is a candidate in a branch's trial, and the document matches only through another branch.
+static bool is_of_other_branch(const struct plan_run *r, const struct operation *op, const bson_t *doc) {
+  const struct match *own = r->plan->branch_filter;
+  if (!own) return false;
+  if (op) work_pauses(op, r->x->query->options.budget);
+  return !match_doc(own, doc) && match_ok(own, NULL);
+}
+
 [[nodiscard]] static enum exec_status accept_document(struct plan_run *r, const struct operation *op,
                                                       struct exec_row *row, bool owned, struct error *err) {
   enum exec_status status = judge_document(&r->x->judge, op, row->rid, &row->doc, err);
@@ -127,7 +135,8 @@ static enum exec_status accept_match(struct plan_run *r, const struct exec_row *
   // A script can use Math.random(), so another branch must not test the document again.
   if (status == EXEC_END && r->plan->n_branches && match_runs_scripts(r->x->query->match))
     (void)id_set_add(&r->given, row->rid);
-  return status == EXEC_ROW ? accept_match(r, row, owned) : status;
+  if (status != EXEC_ROW) return status;
+  return is_of_other_branch(r, op, row->doc) ? EXEC_END : accept_match(r, row, owned);
 }
 
 [[nodiscard]] static enum exec_status accept_held(struct plan_run *r, const struct operation *op, struct exec_row *row,

@@ -9,7 +9,7 @@
 //   7. the index with fewer fields
 //
 // An index without a constraint is used only for its order, or under notablescan. An $or can use an index for each
-// branch. If no index applies, the plan is a collection scan.
+// branch (or_plan.h). If no index applies, the plan is a collection scan.
 //
 // The rules use no statistics. Unless the best plan reads only documents that it returns, the next plans become its
 // rivals in a trial (trial.h). Every plan gives correct results, because the filter tests the conditions that the
@@ -24,8 +24,5 @@
 // not fit the index, and with NoQueryExecutionPlans if $near has no geospatial index.
 [[nodiscard]] bool plan_choose(struct arena *a, const struct collection *c, const struct query *q,
                                const struct access *x, struct plan *out, struct error *err);
-
-// Returns another index with the same key pattern, which differs in an option, or NULL. Does not yield.
-const struct index *index_beside(const struct collection *c, const struct index *index);
 
 #endif

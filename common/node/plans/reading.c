@@ -62,7 +62,7 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
   int64_t from = out->query.explained ? clock_mono_us() : 0;
   if (!plan(r, a, out, err)) return false;
   out->executor = executor_open(a, n, out->collection, &out->query, &out->plan, out->access, err);
-  if (!out->executor || (out->plan.n_rivals && !choose(r->op, out->executor, err))) return false;
+  if (!out->executor || (plan_has_trial(&out->plan) && !choose(r->op, out->executor, err))) return false;
   if (from) out->planning_us = clock_mono_us() - from;
   plan_note(r, &out->plan);
   return true;

@@ -18,6 +18,27 @@ static int64_t patience(const struct collection *c) {
   return n < LEAST_PATIENCE ? LEAST_PATIENCE : n > MOST_PATIENCE ? MOST_PATIENCE : n;
 }
 
+static bool is_settled(const struct entrant *e) {
+  return e->settled == e->plan.n_branches;
+}
+
+static void skip_settled(struct entrant *e) {
+  while (!is_settled(e) && !(e->branches && e->branches[e->settled])) e->settled++;
+}
+
+[[nodiscard]] static bool open_branches(struct run_context *x, struct entrant *e, struct error *err) {
+  for (size_t i = 0; i < e->plan.n_branches; i++) {
+    if (!e->plan.branches[i].n_rivals) continue;
+    if (!e->branches) e->branches = arena_zalloc(x->arena, e->plan.n_branches * sizeof(struct trial *));
+    e->branches[i] = trial_open(x, &e->plan.branches[i], err);
+    if (!e->branches[i]) return false;
+    e->branches[i]->of_branch = true;
+    e->repeats = e->plan.gives_sort;
+  }
+  skip_settled(e);
+  return true;
+}
+
 struct trial *trial_open(struct run_context *x, const struct plan *p, struct error *err) {
   const struct query *q = x->query;
   struct trial *t = arena_alloc(x->arena, sizeof *t);
@@ -32,14 +53,28 @@ struct trial *trial_open(struct run_context *x, const struct plan *p, struct err
     struct entrant *e = &t->entrants[i];
     e->plan = i ? p->rivals[i - 1] : *p;
     sorted |= e->plan.gives_sort;
-    if (!plan_run_open(&e->run, x, &e->plan, err)) return NULL;
+    if (!plan_run_open(&e->run, x, &e->plan, err) || !open_branches(x, e, err)) return NULL;
   }
   for (size_t i = 0; i < t->n; i++) t->entrants[i].blocks = sorted && t->entrants[i].plan.needs_sort;
   return t;
 }
 
+static void each_run(struct entrant *e, void (*fn)(struct plan_run *r)) {
+  fn(&e->run);
+  for (size_t i = e->settled; i < e->plan.n_branches; i++)
+    if (e->branches[i]) trial_each_run(e->branches[i], fn);
+}
+
+void trial_each_run(struct trial *t, void (*fn)(struct plan_run *r)) {
+  for (size_t i = 0; i < t->n; i++) each_run(&t->entrants[i], fn);
+}
+
 static void keep(struct trial *t, struct entrant *e, const struct exec_row *row) {
   struct arena *a = t->x->arena;
+  if (t->of_branch) {
+    e->n_kept++;
+    return;
+  }
   t->kept_bytes += row->doc->len + sizeof(bson_t);
   ARENA_PUSH(a, e->kept, e->n_kept, e->room,
              (struct exec_row){t->kept_bytes <= (size_t)tunables.trial_kept_bytes ? doc_copy(a, row->doc) : NULL,
@@ -50,12 +85,16 @@ static size_t useful_rows(const struct entrant *e) {
   return e->blocks ? 0 : e->n_kept;
 }
 
+// A limit does not help a plan that must sort all rows.
+static size_t rows_to_win(const struct trial *t, const struct entrant *e) {
+  return e->plan.needs_sort ? MOST_ROWS : t->wanted;
+}
+
 // Declares a winner, or chooses the candidate that runs next. In a tie the earlier one wins, because the planner's
 // rules prefer it.
 static void next_turn(struct trial *t) {
   struct entrant *e = t->turn, *fullest = t->entrants;
-  // A limit does not help a plan that must sort all rows.
-  if (e->run.done || useful_rows(e) >= (e->plan.needs_sort ? MOST_ROWS : t->wanted)) {
+  if (e->run.done || useful_rows(e) >= rows_to_win(t, e) || (t->n == 1 && is_settled(e))) {
     t->winner = e;
     return;
   }
@@ -63,30 +102,74 @@ static void next_turn(struct trial *t) {
     if (e->wasted < t->turn->wasted) t->turn = e;
     if (useful_rows(e) > useful_rows(fullest)) fullest = e;
   }
-  if (t->turn->wasted >= t->most_wasted) t->winner = fullest;
+  if (t->turn->wasted < t->most_wasted) return;
+  t->turn = fullest;
+  if (is_settled(fullest)) t->winner = fullest;
+}
+
+// Advances the run of the candidate whose turn it is.
+[[nodiscard]] static enum exec_status step_run(struct trial *t, const struct operation *op, struct error *err) {
+  struct entrant *e = t->turn;
+  struct exec_row row;
+  if (op && !e->run.held && op_yield_due(op)) return EXEC_PAUSE;
+  int64_t from = t->x->query->explained ? clock_mono_us() : 0;
+  int64_t read = e->run.counters.docs;
+  enum exec_status status = plan_run_step(&e->run, op, &row, err);
+  if (from) e->run.counters.micros += clock_mono_us() - from;
+  if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
+  if (status == EXEC_ROW) keep(t, e, &row);
+  read = e->run.counters.docs - read; // a collection scan reads many documents in one step
+  e->wasted += (status != EXEC_ROW || e->blocks) + (read > 1 ? read - 1 : 0);
+  if (status == EXEC_ROW && e->plan.series_filter) e->wasted += FETCH_STEPS;
+  // An $or can often reject a row by its key where a single scan must fetch the document, so such a step counts half.
+  if (status == EXEC_END && !read && e->plan.n_branches) e->wasted -= e->key_steps++ % 2;
+  return status;
+}
+
+// Ends the trial of the first unsettled branch, and gives the branch the index of the candidate that leads.
+static void settle_branch(struct entrant *e) {
+  struct trial *t = e->branches[e->settled];
+  size_t chosen = t->winner ? (size_t)(t->winner - t->entrants) : 0;
+  trial_each_run(t, plan_run_close);
+  plan_rows_settle(e->run.rows, e->settled, chosen);
+  e->plan.branches[e->settled] = t->entrants[chosen].plan;
+  e->plan.branches[e->settled++].n_rivals = 0;
+  e->repeats &= !chosen;
+  plan_join_branches(&e->plan);
+  skip_settled(e);
+}
+
+// Advances the trial of the first unsettled branch of the candidate whose turn it is.
+[[nodiscard]] static enum exec_status step_branch(struct trial *t, const struct operation *op, struct error *err) {
+  struct entrant *e = t->turn;
+  struct trial *branch = e->branches[e->settled];
+  int64_t least = branch->turn->wasted;
+  branch->wanted = rows_to_win(t, e);
+  enum exec_status status = step_run(branch, op, err);
+  if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
+  next_turn(branch);
+  // The $or is charged only with the waste of the best index, because that is the one which it would read.
+  e->wasted += branch->turn->wasted - least + (status == EXEC_ROW && (e->blocks || e->plan.gives_sort));
+  if (!branch->winner) return EXEC_END;
+  // If this branch alone reaches the limit, the later ones will not be read.
+  bool suffices = !e->plan.gives_sort && branch->wanted < MOST_ROWS && branch->winner->n_kept >= branch->wanted;
+  do settle_branch(e);
+  while (suffices && !is_settled(e));
+  if (is_settled(e)) e->wasted = e->repeats ? INT64_MAX : 0;
+  return EXEC_END;
 }
 
 enum exec_status trial_run(struct trial *t, const struct operation *op, struct error *err) {
   while (!t->winner) {
-    struct entrant *e = t->turn;
-    struct exec_row row;
-    if (op && !e->run.held && op_yield_due(op)) return EXEC_PAUSE;
-    int64_t from = t->x->query->explained ? clock_mono_us() : 0;
-    int64_t read = e->run.counters.docs;
-    enum exec_status status = plan_run_step(&e->run, op, &row, err);
-    if (from) e->run.counters.micros += clock_mono_us() - from;
+    enum exec_status status = (is_settled(t->turn) ? step_run : step_branch)(t, op, err);
     if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
-    if (status == EXEC_ROW) keep(t, e, &row);
-    read = e->run.counters.docs - read; // a collection scan reads many documents in one step
-    e->wasted += (status != EXEC_ROW || e->blocks) + (read > 1 ? read - 1 : 0);
-    if (status == EXEC_ROW && e->plan.series_filter) e->wasted += FETCH_STEPS;
     next_turn(t);
   }
   for (struct entrant *e = t->entrants; e < t->entrants + t->n; e++) {
     size_t scans = e->plan.n_branches ? e->plan.n_branches : 1;
     plan_run_counters(&e->run, &e->tried);
     if (e->tried.scans) e->tried.scans = arena_memdup(t->x->arena, e->tried.scans, scans * sizeof *e->tried.scans);
-    if (e != t->winner) plan_run_close(&e->run);
+    if (e != t->winner) each_run(e, plan_run_close);
   }
   return EXEC_END;
 }

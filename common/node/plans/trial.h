@@ -5,6 +5,9 @@
 // wanted number of rows, wins. If only some candidates provide the sort, all work of the others counts as wasted until
 // they finish. The winner keeps its rows and continues from its position.
 //
+// Before an $or runs, each of its branches that has rivals gets a trial of its own, whose rows are discarded. These
+// trials use the turns of the $or, so they cost little if another candidate finishes soon.
+//
 // There is no plan cache, because the next query can have other values and a different best plan.
 #ifndef SHARDLET_NODE_TRIAL_H
 #define SHARDLET_NODE_TRIAL_H
@@ -16,9 +19,13 @@ struct entrant {
   struct plan_run run;
   bool blocks;           // it needs a blocking sort, so its rows are useless until it finishes
   int64_t wasted;        // the number of wasted steps
+  int64_t key_steps;     // the steps of an $or that have read no document and returned no row
   struct exec_row *kept; // its rows; `doc` is NULL if the document did not fit into memory
   size_t n_kept, room;
   struct exec_counters tried; // the counters at the end of the trial
+  struct trial **branches;    // the trial of each branch, or NULL for a branch without rivals
+  size_t settled;             // the number of leading branches whose index is final
+  bool repeats;               // it is a merge that has the same indexes as the previous candidate (or_plan.c)
 };
 
 struct trial {
@@ -29,6 +36,7 @@ struct trial {
   size_t wanted;          // the number of rows with which a candidate wins
   int64_t most_wasted;    // when every candidate has wasted this much, the one with the most rows wins
   size_t kept_bytes, taken;
+  bool of_branch;   // the rows are only counted
   uint64_t applied; // store_applied() at the start of the trial
 };
 
@@ -41,5 +49,7 @@ struct trial {
 // winner's run by a step and call it again.
 bool trial_take(struct trial *t, struct exec_row *row);
 bool trial_has_rows(const struct trial *t);
+// Calls `fn` for the run of every candidate, including the candidates of branches.
+void trial_each_run(struct trial *t, void (*fn)(struct plan_run *r));
 
 #endif

@@ -70,11 +70,6 @@ void match_tell(const struct match *m, struct arena *a, const bson_t *doc, struc
 // of every path refers to the value, whatever its name is.
 bool match_value(const struct match *m, const bson_value_t *v);
 
-// Splits the filter at an $or that is at the top level or under $and. Returns an array of 2 * *n filters. The first *n
-// are the branches, each combined with the rest of the filter, so a document that matches the filter matches one of
-// them. The others are the same branches alone. They live as long as both `a` and the filter. Returns NULL if there is
-// no such $or or if it has more than `most` branches.
-struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n);
 bool match_is_or(const struct match *m); // Returns true if the filter consists only of an $or.
 
 // Finds the value of an equality condition on a dotted path, at the top level or under $and. $in, regular expressions

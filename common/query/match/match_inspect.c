@@ -228,39 +228,6 @@ bool match_is_or(const struct match *m) {
   return m->root->kind == MATCH_OR;
 }
 
-// Finds an $or that every matching document satisfies. An explicit one sorts before any that an $expr implies.
-static const struct match_node *find_or(const struct match_node *n) {
-  if (n->kind == MATCH_OR) return n;
-  const struct match_node *found = NULL;
-  for (size_t i = 0; (n->kind == MATCH_AND || n->kind == MATCH_EXPR) && !found && i < n->n; i++)
-    found = find_or(n->children[i]);
-  return found;
-}
-
-// Copies the nodes above the $or of find_or(), and replaces that $or by one branch. `alone` omits all other conditions.
-static struct match_node *with_branch(struct arena *a, const struct match_node *n, size_t branch, bool alone) {
-  if (n->kind == MATCH_OR) return n->children[branch];
-  size_t i = 0;
-  while (!find_or(n->children[i])) i++;
-  struct match_node *copy = arena_memdup(a, n, sizeof *n);
-  if (alone) copy->n = 1;
-  copy->children = arena_memdup(a, n->children, copy->n * sizeof(struct match_node *));
-  copy->children[alone ? 0 : i] = with_branch(a, n->children[i], branch, alone);
-  return copy;
-}
-
-struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n) {
-  const struct match_node *either = find_or(m->root);
-  if (!either || either->n > most) return NULL;
-  *n = either->n;
-  struct match **out = arena_alloc(a, 2 * *n * sizeof *out);
-  for (size_t i = 0; i < 2 * *n; i++) {
-    out[i] = arena_memdup(a, m, sizeof *m);
-    out[i]->root = with_branch(a, m->root, i % *n, i >= *n);
-  }
-  return out;
-}
-
 void match_describe(const struct match *m, bson_t *out) {
   match_describe_node(m->root, out);
 }
