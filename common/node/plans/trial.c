@@ -9,6 +9,10 @@ enum {
   // A plan may waste as many steps as a third of the collection's documents, within these two limits.
   LEAST_PATIENCE = 10000,
   MOST_PATIENCE = 100000,
+  // Keys are counted if the leader has wasted this much. The count may read so many keys for each wasted step, which
+  // takes about as long as the trial has taken.
+  COUNT_FROM = 2 * MOST_ROWS,
+  COUNTED_KEYS = 32,
   FETCH_STEPS = 2, // the extra cost of a fetch, if the rival is a collection scan
 };
 
@@ -67,6 +71,7 @@ static void each_run(struct entrant *e, void (*fn)(struct plan_run *r)) {
 
 void trial_each_run(struct trial *t, void (*fn)(struct plan_run *r)) {
   for (size_t i = 0; i < t->n; i++) each_run(&t->entrants[i], fn);
+  for (size_t i = 0; t->count.keys_left && i < t->count.n; i++) fn(&t->count.plans[i].run);
 }
 
 static void keep(struct trial *t, struct entrant *e, const struct exec_row *row) {
@@ -90,12 +95,26 @@ static size_t rows_to_win(const struct trial *t, const struct entrant *e) {
   return e->plan.needs_sort ? MOST_ROWS : t->wanted;
 }
 
+// Returns true if the number of its keys tells what the candidate will cost.
+static bool is_countable(const struct entrant *e) {
+  return e->run.indexed && e->run.rows && !e->plan.series_filter && !e->blocks && !e->repeats && is_settled(e);
+}
+
+static bool is_doubtful(const struct trial *t, const struct entrant *leader) {
+  return !leader->run.done && rows_to_win(t, leader) == MOST_ROWS && leader->wasted >= COUNT_FROM &&
+         is_countable(leader);
+}
+
 // Declares a winner, or chooses the candidate that runs next. In a tie the earlier one wins, because the planner's
 // rules prefer it.
 static void next_turn(struct trial *t) {
   struct entrant *e = t->turn, *fullest = t->entrants;
+  if (t->winner || t->count.keys_left) return;
   if (e->run.done || useful_rows(e) >= rows_to_win(t, e) || (t->n == 1 && is_settled(e))) {
-    t->winner = e;
+    if (is_doubtful(t, e))
+      t->count = (struct key_count){.keys_left = COUNTED_KEYS * e->wasted, .cheapest = (size_t)(e - t->entrants)};
+    else
+      t->winner = e;
     return;
   }
   for (e = t->turn = t->entrants; e < t->entrants + t->n; e++) {
@@ -107,10 +126,23 @@ static void next_turn(struct trial *t) {
   if (is_settled(fullest)) t->winner = fullest;
 }
 
-// Advances the run of the candidate whose turn it is.
+// Advances the count of keys. A rival replaces the leader only if it costs at most half as much.
+[[nodiscard]] static enum exec_status step_count(struct trial *t, const struct operation *op, struct error *err) {
+  if (op && op_yield_due(op)) return EXEC_PAUSE;
+  for (size_t i = t->count.n ? t->n : 0; i < t->n; i++) {
+    const struct entrant *e = &t->entrants[i];
+    if (is_countable(e) && !key_count_add(&t->count, &e->run, i, e == t->turn ? 1 : 2, err)) return EXEC_ERROR;
+  }
+  if (!key_count_step(&t->count, err)) return EXEC_ERROR;
+  if (!t->count.keys_left) t->winner = &t->entrants[t->count.cheapest];
+  return EXEC_END;
+}
+
+// Advances the run of the candidate whose turn it is, or the count that follows the runs.
 [[nodiscard]] static enum exec_status step_run(struct trial *t, const struct operation *op, struct error *err) {
   struct entrant *e = t->turn;
   struct exec_row row;
+  if (t->count.keys_left) return step_count(t, op, err);
   if (op && !e->run.held && op_yield_due(op)) return EXEC_PAUSE;
   int64_t from = t->x->query->explained ? clock_mono_us() : 0;
   int64_t read = e->run.counters.docs;

@@ -5,6 +5,9 @@
 // wanted number of rows, wins. If only some candidates provide the sort, all work of the others counts as wasted until
 // they finish. The winner keeps its rows and continues from its position.
 //
+// The first rows can mislead, because the matches may all lie at the start of a long range. If a candidate has wasted
+// much for its rows and the query needs more of them, the trial therefore ends by counting keys (key_count.h).
+//
 // Before an $or runs, each of its branches that has rivals gets a trial of its own, whose rows are discarded. These
 // trials use the turns of the $or, so they cost little if another candidate finishes soon.
 //
@@ -12,7 +15,7 @@
 #ifndef SHARDLET_NODE_TRIAL_H
 #define SHARDLET_NODE_TRIAL_H
 
-#include "common/node/plans/plan_run.h"
+#include "common/node/plans/key_count.h"
 
 struct entrant {
   struct plan plan;
@@ -36,8 +39,9 @@ struct trial {
   size_t wanted;          // the number of rows with which a candidate wins
   int64_t most_wasted;    // when every candidate has wasted this much, the one with the most rows wins
   size_t kept_bytes, taken;
-  bool of_branch;   // the rows are only counted
-  uint64_t applied; // store_applied() at the start of the trial
+  struct key_count count; // it runs while its keys_left is not 0
+  bool of_branch;         // the rows are only counted
+  uint64_t applied;       // store_applied() at the start of the trial
 };
 
 // Starts a trial of a plan and its rivals. The trial lives in the context's arena.

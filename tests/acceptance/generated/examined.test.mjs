@@ -110,3 +110,14 @@ test('an empty poll of a scheduler fetches no job', async () => {
     assert.ok(executionStats.totalKeysExamined <= mostKeys, `${name}: ${executionStats.totalKeysExamined} keys`);
   }
 });
+
+test('a long range does not win because all matches lie at its start', async () => {
+  const lines = db.collection('lines');
+  await lines.createIndexes([{ key: { order: 1 } }, { key: { shipped: 1 } }]);
+  // Every fourth of the first lines from day 0 on belongs to a wanted order, but only every fifth line of those orders is that late.
+  await lines.insertMany([...times(520, i => ({ order: i % 130, shipped: -1 })), ...times(4000, i => ({ order: i < 520 && i % 4 === 0 ? i / 4 : 1000 + i, shipped: i }))]);
+  const filter = { order: { $in: times(130, i => i) }, shipped: { $gte: 0 } };
+  assert.equal(await examined({ find: 'lines', filter }), 650);
+  assert.ok(await examined({ find: 'lines', filter: { $or: [filter, { _id: 0 }] } }) <= 650);
+  assert.deepEqual(await ids(lines, filter), await ids(lines, filter, natural));
+});
