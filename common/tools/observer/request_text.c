@@ -31,7 +31,7 @@ static const struct wording {
     {"ddl", "$b $hwaited[ $t] for a DDL operation[ on $o]."},
     {"diskSpace", "$b $hwaited[ $t] for free disk space."},
     {"fsyncLock", "$b $hwaited[ $t] for fsyncUnlock."},
-    {"idleShard", "$b $hheld a change event[ for $t], because no later time had been reported[ by $o]."},
+    {"idleShard", "$b $hheld a change event[ for $t], because an earlier event could still have arrived[ from $o]."},
     {"replication", "$b $hwaited[ $t] for replication[ to satisfy the $d]."},
     {"catchUp", "$b $hwaited[ $t] for its data to become as recent as the read requires."},
     {"lock", "$b $hwaited[ $t] for a lock[ that $d holds]."},
@@ -234,7 +234,8 @@ static void explain_failure(struct explanation *x, const struct step *call, int6
   bson_t stale;
   if (doc_doc(call->doc, "stale", &stale)) sent = doc_str(&stale, "sent", NULL);
   x->answered = lost ? 0 : call->error;
-  if (was_silent && doc_bool(call->doc, "unsent", false)) SAY(x, "That attempt was never sent.");
+  if (was_silent && doc_bool(call->doc, "unsent", false))
+    SAY(x, "The request had not been sent to it, because no connection was ready.");
   if (lost && was_silent) return;
   if (lost && error_is_network(call->error) && doc_bool(call->doc, "unsent", false))
     SAY(x, "%s could not reach %s.", x->on_router ? "The router" : x->server, call->on);
@@ -384,7 +385,7 @@ static void explain_round_trips(struct explanation *x) {
 
 static void explain_missing_retry(struct explanation *x) {
   const char *reason = doc_str(x->request, "gaveUp", "");
-  if (is(reason, "cursor")) SAY(x, "A cursor cannot move to another member.");
+  if (is(reason, "cursor")) SAY(x, "The router did not retry, because a cursor cannot move to another member.");
   if (is(reason, "attempts")) SAY(x, "The router had used up its attempts.");
   if (is(reason, "time")) SAY(x, "The router had no time left for another attempt.");
   if (!is(reason, "unsafe")) return;
@@ -450,7 +451,7 @@ static const char *effect_text(const struct explanation *x, const char *applied,
   if (is(applied, "partly")) return "The write was applied at least in part.";
   if (is(applied, "no")) return flag(x, "retryable") ? "This attempt wrote nothing." : "This command wrote nothing.";
   if (is(applied, "unknown") && flag(x, "unwritten"))
-    return "It had written nothing at this point, but it may have been carried out since.";
+    return "The command had written nothing when this list was made, but it can still take effect.";
   if (is(applied, "unknown"))
     return flag(x, "multi") ? "The write may have been applied to some or all documents."
                             : "The write may have been applied.";
@@ -536,10 +537,10 @@ const char *request_heading(struct arena *a, const bson_t *r) {
         doc_double(&wait, "ms", 0) > BSON_MAX(ms / 2, LONG_WAIT_MS))
       slowest = doc_str(&wait, "on", NULL);
   }
-  if (doc_i64(r, "code", 0)) return "Failed without one main wait";
+  if (doc_i64(r, "code", 0)) return arena_printf(a, "Failed with %s", doc_str(r, "error", "an error"));
   if (doc_bool(r, "repeated", false)) return "A retry of a write that was already applied";
   if (running) return "Still running";
   if (has_mark(r) && !has_left) return "Requested by a comment";
   if (slowest && !doc_bool(r, "awaits", false)) return arena_printf(a, "%s was slow to reply.", slowest);
-  return has_left ? "The client left" : ms < LONG_WAIT_MS ? "A short wait or a retry" : "Slow, without one main wait";
+  return has_left ? "The client left" : ms < LONG_WAIT_MS ? "A short wait or a retry" : "Slow, with no single cause";
 }

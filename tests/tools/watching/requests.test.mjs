@@ -126,7 +126,7 @@ test('a killed primary, a paused primary and a missing router', async t => {
   const { names: [killed] } = await cluster.kill('sh1-primary');
   await ignore(cursor.toArray());
   await assert.rejects(session.commitTransaction(), { code: 251 });
-  assert.match((await listed('cursor')).text, new RegExp(`${killed}.* A cursor cannot move to another member\\. The client got HostUnreachable\\.`));
+  assert.match((await listed('cursor')).text, new RegExp(`${killed}.* The router did not retry, because a cursor cannot move to another member\\. The client got HostUnreachable\\.`));
   assert.match((await list()).requests.findLast(r => r.command === 'commitTransaction').text, /NoSuchTransaction.* The transaction was not applied/);
   await cluster.revive();
 
@@ -263,7 +263,7 @@ test('a waiting write has written nothing until it is sent, and the writer of wa
   await cluster.kill('sh1');
   await ignore(app.c.findOne({ k: -1 }, { maxTimeMS: 300 }));
   const unsent = insert(app, -1, 'unsent'), { text, steps } = await listed('unsent', r => r.cause?.for === 'primary');
-  assert.match(text, /It had written nothing at this point/);
+  assert.match(text, /had written nothing when this list was made/);
   assert.equal(steps.find(s => s.for === 'primary').needs, 'sh1');
   await cluster.revive();
   await unsent;

@@ -50,7 +50,8 @@ static const struct {
      "sh1-2 answered the commit with NoSuchTransaction. The client got that error, which means that the transaction "
      "had been aborted, or had ended with its primary. The transaction was not applied."},
     {FAILED(6, "HostUnreachable") "'ms':1,'command':'getMore','gaveUp':'cursor'", CALL("sh1-1", "sh1", 0, 1, LOST),
-     "The connection to sh1-1 closed. A cursor cannot move to another member. The client got HostUnreachable."},
+     "The connection to sh1-1 closed. The router did not retry, because a cursor cannot move to another "
+     "member. The client got HostUnreachable."},
     // The second call aborts the transaction.
     {FAILED(6, "HostUnreachable") "'ms':9,'transaction':true,'applied':'ifCommitted'",
      CALL("sh1-1", "sh1", 0, 2, LOST) "," CALL("sh1-2", "sh1", 2, 7, ""),
@@ -126,8 +127,8 @@ static const struct {
      "sh1-1 waited 3.0 s for the end of the migration. sh1-1 waited 2.0 s for a checkpoint. The request succeeded "
      "after 3.0 s."},
     {"'running':true,'ms':900,'applied':'unknown','unwritten':true", OWN("primary", "sh1", 0, 900, "'running':true,"),
-     "The request is still waiting. The router has found no primary in sh1 for 900 ms. It had written nothing at this "
-     "point, but it may have been carried out since."},
+     "The request is still waiting. The router has found no primary in sh1 for 900 ms. The command had written nothing "
+     "when this list was made, but it can still take effect."},
     {"'ms':700,'command':'find'",
      CALL("sh1-1", "sh1", 0, 700, "") "," INNER("refresh", 700, "'on':'a.b','detail':'from the primary',"),
      "The secondary sh1-1 waited 700 ms for the routing metadata of a.b, which it can get only from its primary. The "
@@ -142,8 +143,8 @@ static const struct {
     {"'ms':2510,'applied':'yes','multi':true",
      CALL("sh1-1", "sh1", 0, 2500, "'unsent':true," LOST) "," OWN("silence", "sh1-1", 0, 2500,
                                                                   "'depth':1,") "," CALL("sh1-1", "sh1", 2500, 10, ""),
-     "sh1-1 sent nothing for 2.5 s. That attempt was never sent. The router retried on sh1-1. The request succeeded "
-     "after 2.5 s. The write was applied."},
+     "sh1-1 sent nothing for 2.5 s. The request had not been sent to it, because no connection was ready. The router "
+     "retried on sh1-1. The request succeeded after 2.5 s. The write was applied."},
     {"'ms':900,'w':3,'applied':'yes'", CALL("sh1-1", "sh1", 0, 900, "") "," INNER("replication", 890, ""),
      "sh1-1 waited 890 ms for replication. The write concern was w: 3. The request succeeded after 900 ms. The write "
      "was applied."},
@@ -190,7 +191,8 @@ static void test_headings(void **state) {
       {"'cause':{'for':'work','by':'sh1-1'}", "sh1-1 waited for internal work."},
       {"'steps':[" CALL("sh1-1", "sh1", 0, 2, STALE) "]", "mongos had a stale routing table."},
       {"'ms':901,'steps':[" CALL("sh1-1", "sh1", 0, 900, "") "]", "sh1-1 was slow to reply."},
-      {"'ms':2000,'steps':[" CALL("sh1-1", "sh1", 0, 900, "") "]", "Slow, without one main wait"},
+      {"'ms':2000,'steps':[" CALL("sh1-1", "sh1", 0, 900, "") "]", "Slow, with no single cause"},
+      {"'code':11000,'error':'DuplicateKey'", "Failed with DuplicateKey"},
       {"'ms':5,'steps':[" CALL("sh1-1", "sh1", 0, 4, "") "]", "A short wait or a retry"}};
   for (size_t i = 0; i < ROWS(rows); i++)
     assert_string_equal(request_heading(memory, JSON("{'server':'mongos',%s}", rows[i][0])), rows[i][1]);
