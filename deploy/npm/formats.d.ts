@@ -91,7 +91,7 @@ export interface ObservedStatus {
 export interface Problem {
   kind:
     // A replica set or a daemon:
-    | 'lost majority' | 'emptied member' | 'mismatched' | 'died' | 'no space to sync'
+    | 'lost majority' | 'emptied member' | 'mismatched' | 'died' | 'no space to sync' | 'mixed mode'
     // The balancer or a drain:
     | 'orphans' | 'jumbo' | 'failing migration' | 'failing round' | 'further obstacles'
     // Only a drain:

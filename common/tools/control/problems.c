@@ -1,10 +1,13 @@
 #include "common/tools/control/problems.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/tools/control/health.h"
+#include "common/tools/control/list_text.h"
 #include "common/tools/control/user_commands.h"
 
 // Each of `set`, `name`, `ns` and `command` may be NULL.
@@ -368,6 +371,42 @@ static void add_sync_without_space(struct arena *a, const struct roster_daemon *
                     "stop it, empty its data directory and start it again while the other members are running."});
 }
 
+static struct daemon_list daemons_in_mode(const struct roster *r, const char *mode) {
+  struct daemon_list found = {0};
+  for (size_t i = 0; i < r->all.n; i++) {
+    struct roster_daemon *d = r->all.items[i];
+    if (d->responds && !strcmp(doc_str(d->faults, "mode", ""), mode)) daemon_list_add(r->arena, &found, d);
+  }
+  return found;
+}
+
+// Names the daemons that are not in the most frequent mode.
+static void add_mixed_mode(const struct roster *r, struct bson_array *list) {
+  static const char *const modes[] = {"default", "realistic", "rollbacks"};
+  struct arena *a = r->arena;
+  const char *usual = modes[0], *clauses = "";
+  for (size_t i = 1; i < sizeof modes / sizeof *modes; i++)
+    if (daemons_in_mode(r, modes[i]).n > daemons_in_mode(r, usual).n) usual = modes[i];
+  for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+    struct daemon_list odd = daemons_in_mode(r, modes[i]);
+    if (odd.n && modes[i] != usual)
+      clauses = arena_printf(a, "%s%s%s %s in %s mode", clauses, *clauses ? ", and " : "", names_text(a, &odd),
+                             odd.n > 1 ? "run" : "runs", modes[i]);
+  }
+  if (!*clauses) return;
+  struct problem p = {
+      "mixed mode", .summary = arena_printf(a, "%s, but the other daemons run in %s mode.", clauses, usual),
+      .remedy = "Restart them with the same parameters realisticFailures and rollbacks as the other daemons."};
+  if (runs_in_pod() && getenv(ROUTERS_VARIABLE)) {
+    p.remedy = "An upgrade of the chart replaces the pods one by one, so wait until its rollout has finished.";
+  } else if (runs_in_container() && getenv(ROUTERS_VARIABLE) && !r->has_launcher) {
+    p.remedy = "To apply your current settings to all containers, run this in the folder of the compose file:";
+    p.command =
+        arena_printf(a, "%s%s up -d --wait", user_compose_command(a), roster_set(r, "sh3").n ? " --profile sh3" : "");
+  }
+  add(a, list, &p);
+}
+
 const bson_t *problems_find(const struct roster *r) {
   struct bson_array list = {.bson = arena_bson(r->arena)};
   bson_t row;
@@ -381,5 +420,6 @@ const bson_t *problems_find(const struct roster *r) {
     for (struct array_reader rows = array_at(d->faults, "balancerObstacles"); array_next_doc(&rows, &row);)
       add_obstacle(r, &row, &list);
   }
+  add_mixed_mode(r, &list);
   return list.bson;
 }

@@ -202,6 +202,14 @@ test('a shard that has lost all its data does not belong to the cluster', async 
   await noProblem(t, site);
 });
 
+test('a mixed mode names the daemons that differ', async t => {
+  const site = await startAt(t, 'compose', { shards: 1 });
+  const odd = await site.cluster.replicaSet('shardd', 'sh3', 1, { argv: ['--setParameter', 'realisticFailures=true'] });
+  await site.admin.command({ addShard: odd.hosts });
+  const found = await problem(t, site, 'mixed mode');
+  assert.deepEqual([found.summary, found.commands], ['sh3 runs in realistic mode, but the other daemons run in default mode.', ['docker compose --profile sh3 up -d --wait']]);
+});
+
 test('the remedies work with a login and TLS, and they leave the end of a drain to remove-shard', async t => {
   certificate('ca', '/CN=authority');
   certificate('server', '/CN=server', { by: 'ca', host: 'IP:127.0.0.1' });
