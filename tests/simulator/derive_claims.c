@@ -1,18 +1,36 @@
 // Derives claims from recorded observations, as an observer would have done, for tests/tools/claims.
 //
-// Each line of the input is {what, at, details}, as in truth.json. Each line of the output is {at, details} with a claim.
+// Each line of the input is {what, at, details}, as in truth.json. Each line of the output is {at, details} with a claim,
+// or {at, shown} with the claims that the pages show from then on.
 // With the argument "kinds", it prints the names of all kinds of claims instead.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/tools/observer/claim_log.h"
 
 enum { POLL_MS = 200 }; // an observer takes the claims that are due even if it observes nothing new
 
+static void print_shown(struct arena *a, const struct claims *current, int64_t now_ms) {
+  static uint64_t last_hash;
+  uint64_t hash = FNV1A_64_BASIS;
+  for (size_t i = 0; i < current->n; i++) hash = fnv1a_64(hash, current->items[i]->id, strlen(current->items[i]->id));
+  if (hash == last_hash) return;
+  last_hash = hash;
+  struct claims shown = claims_merge(a, current, IN_SUMMARY);
+  struct bson_array list = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < shown.n; i++) bson_array_add(&list, claim_json(a, shown.items[i]));
+  char *json =
+      bson_as_relaxed_extended_json(ARENA_BCON(a, "at", BCON_INT64(now_ms), "shown", BCON_ARRAY(list.bson)), NULL);
+  (void)puts(json);
+  bson_free(json);
+}
+
 static void print_claims(struct claim_log *log, int64_t now_ms) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct claims due = claim_log_take(log, a, now_ms);
+  if (claim_log_current(log)) print_shown(a, claim_log_current(log), now_ms);
   for (size_t i = 0; i < due.n; i++) {
     char *json = bson_as_relaxed_extended_json(claim_json(a, due.items[i]), NULL);
     (void)printf("{\"at\":%lld,\"details\":%s}\n", (long long)now_ms, json);

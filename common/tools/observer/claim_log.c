@@ -60,6 +60,7 @@ static void dequeue(struct claim_log *l, struct change *change) {
 }
 
 static void enqueue(struct claim_log *l, const struct claim *c) {
+  if (claim_rules[c->kind].place == IN_SUMMARY) return;
   size_t at = l->n;
   while (at > 0 && l->queue[at - 1].claim->when.latest_ms > c->when.latest_ms &&
          strcmp(l->queue[at - 1].claim->key, c->key) != 0)
@@ -94,28 +95,46 @@ static enum claim_state ended_if(bool condition) {
   return condition ? CLAIM_ENDED : CLAIM_UNKNOWN;
 }
 
+static bool lacks_primary(const struct evidence *e, const struct daemon_state *d) {
+  return !d->is_router && !evidence_primary(e, d->set);
+}
+
 static enum claim_state judge_link(const struct evidence *e, const struct claim *c) {
   const struct daemon_state *d = c->witness, *peer = c->peer;
+  bool is_route = claim_rules[c->kind].ending == ENDS_WITH_ROUTE;
+  // A route leads between primaries, so it would contradict the outage of either set.
+  if (is_route && (lacks_primary(e, peer) || lacks_primary(e, d))) return CLAIM_UNKNOWN;
   if (!evidence_is_settled(e, d->set, NULL) || !evidence_is_settled(e, peer->set, NULL)) return c->state;
-  bool has_reports = c->kind == CLAIM_ROUTE || (!bson_empty(d->links) && !bson_empty(peer->links));
+  bool has_reports = is_route || (!bson_empty(d->links) && !bson_empty(peer->links));
   return ended_if(serves(d) && serves(peer) && has_reports && !misses(d, peer) && !misses(peer, d) &&
                   !daemons_are_cut(d, peer));
 }
 
+// Returns true if the launcher has recorded the exit of a member that the claim describes as running.
+static bool names_exited(const struct evidence *e, const struct claim *c) {
+  for (size_t i = 0; i < e->n; i++) {
+    const struct daemon_state *d = e->daemons[i];
+    if ((d->state == DAEMON_KILLED || d->state == DAEMON_ENDED) && link_report_lists(c->values, "names", d->name))
+      return true;
+  }
+  return false;
+}
+
 static enum claim_state judge_set(struct arena *a, const struct evidence *e, const struct claim *c, bson_t *changes) {
   const char *set = doc_str(c->values, "set", "");
-  if (!evidence_is_settled(e, set, NULL)) return c->state;
+  if (!evidence_is_settled(e, set, NULL)) return names_exited(e, c) ? CLAIM_UNKNOWN : c->state;
   for (size_t i = 0; i < e->n; i++) // Its older connections can stay open.
     if (e->daemons[i]->state == DAEMON_UNREACHABLE && link_report_lists(c->values, "names", e->daemons[i]->name) &&
         bson_empty(changes))
       BSON_APPEND_UTF8(changes, "_unreachable", e->daemons[i]->name);
-  const struct daemon_state *primary = c->kind == CLAIM_OUTAGE ? evidence_primary(e, set) : NULL;
-  if (claim_rules[c->kind].ending == ENDS_WITH_HEALTH)
-    return ended_if(!primary || !evidence_has_open_silence(e, primary));
+  const struct daemon_state *primary = evidence_primary(e, set);
+  enum claim_ending ending = claim_rules[c->kind].ending;
+  if (ending == ENDS_WITH_HEALTH) return CLAIM_ENDED;
+  if (ending == ENDS_WITH_RECOVERY) return ended_if(!primary || !evidence_has_open_silence(e, primary));
   struct set_health h = evidence_health(a, e, set);
   if (h.condition != SET_WRITABLE || !serves(h.primary->source)) return CLAIM_UNKNOWN;
   // While the cause lasts, the point of an idle set is current between two writes.
-  return ended_if(c->kind != CLAIM_OLD_READS || !h.point.is_on || !h.majority_awaits.n);
+  return ended_if(ending != ENDS_WITH_CURRENT_POINT || !h.point.is_on || !h.majority_awaits.n);
 }
 
 // Returns true if the claim says what another router could reach than the one that observes now.
@@ -138,29 +157,31 @@ static enum claim_state judge_state(const struct evidence *e, const struct claim
 // Returns the state of a claim that is no longer derived, and appends the values that have changed with its end.
 static enum claim_state judge(struct arena *a, const struct evidence *e, const struct claim *c, bson_t *changes) {
   const struct daemon_state *d = c->witness;
-  enum claim_ending ending = claim_rules[c->kind].ending;
+  const struct claim_rules *rules = &claim_rules[c->kind];
   if (!evidence_is_complete(e)) return c->state;
-  if (evidence_is_blind(e)) return c->kind == CLAIM_JOINED || c->kind == CLAIM_PROBLEM ? c->state : CLAIM_UNKNOWN;
-  if (d && (c->kind == CLAIM_PRIMARY || c->kind == CLAIM_UNANSWERED))
-    BSON_APPEND_UTF8(changes, "state", daemon_status_name(d->state));
-  if (c->kind == CLAIM_BEHIND) BSON_APPEND_INT64(changes, "lagSeconds", d->lag_seconds);
-  switch (ending) {
+  if (evidence_is_blind(e)) return rules->outlasts_blindness ? c->state : CLAIM_UNKNOWN;
+  if (rules->end_has_state) BSON_APPEND_UTF8(changes, "state", daemon_status_name(d->state));
+  if (rules->end_has_lag) BSON_APPEND_INT64(changes, "lagSeconds", d->lag_seconds);
+  switch (rules->ending) {
   case ENDS_NEVER: return c->state;
-  case ENDS_AT_ONCE: return ended_if(c->kind != CLAIM_BLIND || d == e->observer);
+  case ENDS_AT_ONCE: return CLAIM_ENDED;
+  case ENDS_WITH_SIGHT: return ended_if(d == e->observer);
   case ENDS_WITH_STATE: return judge_state(e, c, changes);
   case ENDS_WITH_ANSWER: return ended_if(d == e->observer && serves(d));
   case ENDS_WITH_PROBE: return ended_if(c->peer == e->observer && daemon_reports(d));
   case ENDS_WITH_REPLY: return ended_if(daemon_reports(d));
-  case ENDS_WITH_REPORT:
-    return ended_if(!d ||
-                    (daemon_reports(d) && d->run == c->run && (d->probed == c->role || c->kind == CLAIM_PENDING)));
+  case ENDS_WITH_SAME_RUN: return ended_if(daemon_reports(d) && d->run == c->run);
+  case ENDS_WITH_REPORT: return ended_if(!d || (daemon_reports(d) && d->run == c->run && d->probed == c->role));
   case ENDS_WITH_ROLE:
-    if (c->kind == CLAIM_PRIMARY && d->state == DAEMON_PRIMARY) return c->state;
     return ended_if(serves(d) && d->run == c->run && (d->state == DAEMON_SECONDARY || d->state == DAEMON_PRIMARY));
+  case ENDS_WITH_DEMOTION:
+    if (d->state == DAEMON_PRIMARY) return c->state;
+    return ended_if(serves(d) && d->run == c->run && d->state == DAEMON_SECONDARY);
   case ENDS_WITH_CATCH_UP: return ended_if(serves(d) && d->lag_seconds <= doc_i64(d->faults, "secondaryDelaySecs", 0));
   case ENDS_WITH_REPAIR: // The peer's last reply can precede the cut.
     return ended_if(d->row || daemon_reports(d) ||
                     (daemon_reports(c->peer) && BSON_MAX(c->peer->sent_ms, c->peer->faults_ms) > c->when.latest_ms));
+  case ENDS_WITH_ROUTE:
   case ENDS_WITH_LINK: return judge_link(e, c);
   default: return judge_set(a, e, c, changes);
   }
@@ -169,16 +190,15 @@ static enum claim_state judge(struct arena *a, const struct evidence *e, const s
 // Returns true if later evidence can still end an unknown claim.
 static bool may_still_end(const struct claim *c) {
   if (c->witness && c->witness->removed) return false;
-  return claim_rules[c->kind].ending != ENDS_WITH_REPORT && c->kind != CLAIM_PRIMARY && c->kind != CLAIM_UNANSWERED;
+  return !claim_rules[c->kind].stays_unknown;
 }
 
 // A condition that ends before its line is due leaves no trace, unless it deserves a line however short it was.
 static void announce_end(struct claim_log *l, const struct claim *before, struct claim *end, bool is_replaced) {
   struct change *queued = find_queued(l, before);
-  bool is_silence = before->kind == CLAIM_UNREACHABLE || before->kind == CLAIM_UNRESPONSIVE;
-  bool is_passing =
-      before->patience_ms || (is_replaced && (is_silence || claim_rules[before->kind].ending >= ENDS_WITH_HEALTH));
-  is_passing |= before->kind == CLAIM_OUTAGE && is_of_former_observer(l->evidence, before);
+  const struct claim_rules *rules = &claim_rules[before->kind];
+  bool is_passing = before->patience_ms || (is_replaced && rules->is_provisional) ||
+                    (rules->is_of_observer && is_of_former_observer(l->evidence, before));
   if (queued && is_passing && before->state == CLAIM_HOLDS)
     dequeue(l, queued);
   else if (end)
@@ -203,10 +223,11 @@ static struct claim *end_of(struct arena *a, const struct evidence *e, const str
         d->is_router || (d->sent_ms - row->since.latest_ms < PROMPT_MS && d->elected_ms < row->since.latest_ms);
     end->when = (struct span){row->since.earliest_ms, is_prompt ? row->since.latest_ms : end->when.latest_ms};
   }
-  const struct records *records = before->kind == CLAIM_PRIMARY ? map_gets(e->records, before->witness->id) : NULL;
+  const char *end_record = claim_rules[before->kind].end_record;
+  const struct records *records = end_record ? map_gets(e->records, before->witness->id) : NULL;
   for (size_t i = 0; records && i < records->n; i++) {
     const struct record *r = &records->items[i];
-    if (!strcmp(r->kind, "stepped_down") && r->time_ms > (double)before->when.latest_ms)
+    if (!strcmp(r->kind, end_record) && r->time_ms > (double)before->when.latest_ms)
       end->when.latest_ms = BSON_MIN(end->when.latest_ms, (int64_t)r->time_ms + 1);
   }
   return end;
@@ -215,6 +236,7 @@ static struct claim *end_of(struct arena *a, const struct evidence *e, const str
 // --- the present ---
 
 static void carry_over(struct claim_log *l, struct generation *g, const struct claim *before) {
+  if (claim_rules[before->kind].place == IN_SUMMARY) return; // It must not outlast its evidence for a moment.
   bson_t *changes = arena_bson(g->arena);
   enum claim_state state = judge(g->arena, l->evidence, before, changes);
   bool is_kept = state == CLAIM_HOLDS || (state == CLAIM_UNKNOWN && may_still_end(before));
@@ -253,11 +275,12 @@ static void begin(struct claim_log *l, struct generation *g, struct claim *c, co
   } else if (claim_rules[c->kind].ending == ENDS_WITH_STATE && c->when.earliest_ms) {
     drop_later_end(l, c);
   }
-  if (!c->is_old || c->kind != CLAIM_JOINED) enqueue(l, c);
+  if (!c->is_old || !claim_rules[c->kind].is_only_news) enqueue(l, c);
 }
 
 static void follow(struct claim_log *l, struct generation *g, struct claim *c) {
   const struct claim *before = map_gets(l->present.by_key, c->key);
+  enum claim_keeping keeping = claim_rules[c->kind].keeping;
   // A probe and the launcher can report the same state, and only the launcher's has a variant.
   bool lacks_variant = before && claim_rules[c->kind].ending == ENDS_WITH_STATE && (!*before->variant || !*c->variant);
   bool is_same =
@@ -266,9 +289,9 @@ static void follow(struct claim_log *l, struct generation *g, struct claim *c) {
   // A claim that returns from being unknown is repeated only if its absence has had a line.
   if (!is_same || (before->state != CLAIM_HOLDS && claim_rules[c->kind].unknown)) {
     begin(l, g, c, before);
-  } else if (c->continues || c->kind == CLAIM_TIMER || (c->kind == CLAIM_CUT && !find_queued(l, before))) {
+  } else if (c->continues || keeping == KEEPS_VALUES || (keeping == KEEPS_ANNOUNCED && !find_queued(l, before))) {
     struct claim *kept = claim_copy(g->arena, before);
-    kept->witness = c->kind == CLAIM_CUT ? kept->witness : c->witness;
+    kept->witness = keeping == KEEPS_ANNOUNCED ? kept->witness : c->witness;
     kept->run = c->run;
     kept->role = c->role;
     kept->state = CLAIM_HOLDS;
@@ -387,7 +410,7 @@ const struct claims *claim_log_current(const struct claim_log *l) {
 static bool is_due(const struct claim_log *l, const struct change *change, int64_t now_ms, int64_t gather_ms) {
   const struct claim *c = change->claim;
   if (now_ms == INT64_MAX) return !c->patience_ms;
-  bool awaits_cause = c->kind == CLAIM_ELECTED && !evidence_is_settled(l->evidence, c->witness->set, NULL);
+  bool awaits_cause = claim_rules[c->kind].awaits_cause && !evidence_is_settled(l->evidence, c->witness->set, NULL);
   return now_ms - change->found_ms >= BSON_MAX(c->patience_ms, awaits_cause ? UNSETTLED_MS : c->is_old ? 0 : gather_ms);
 }
 
@@ -408,9 +431,10 @@ struct claims claim_log_take(struct claim_log *l, struct arena *a, int64_t now_m
   }
   for (size_t i = 0, position = 0; i < l->n; position++) {
     const struct claim *c = l->queue[i].claim;
-    bool is_ready = claim_rules[c->kind].step || c->is_update ||
-                    (position < end && is_due(l, &l->queue[i], now_ms, c->kind == CLAIM_ELECTED ? GATHER_MS : 0));
-    if (!is_ready && c->kind == CLAIM_ELECTED) end = 0; // No later line overtakes it.
+    const struct claim_rules *rules = &claim_rules[c->kind];
+    bool is_ready = rules->step || c->is_update ||
+                    (position < end && is_due(l, &l->queue[i], now_ms, rules->awaits_cause ? GATHER_MS : 0));
+    if (!is_ready && rules->awaits_cause) end = 0;
     if (is_ready) claims_append(a, &due, claim_copy(a, c));
     if (is_ready)
       dequeue(l, &l->queue[i]);

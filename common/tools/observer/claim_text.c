@@ -175,6 +175,7 @@ const bson_t *claim_json(struct arena *a, const struct claim *c) {
   const char *texts[][2] = {{"text", claim_text(a, c)},
                             {"detail", addition(a, c, r->detail)},
                             {"remedy", addition(a, c, r->remedy)},
+                            {"past", addition(a, c, r->past)},
                             {"step", r->step}};
   bson_t *json = arena_bson(a), commands;
   BCON_APPEND(json, "id", BCON_UTF8(c->id), "kind", BCON_UTF8(r->name), "state", BCON_UTF8(states[c->state]));
@@ -187,7 +188,7 @@ const bson_t *claim_json(struct arena *a, const struct claim *c) {
     if (texts[i][1]) BSON_APPEND_UTF8(json, texts[i][0], texts[i][1]);
   if (c->state == CLAIM_HOLDS && doc_doc(c->values, "commands", &commands))
     BSON_APPEND_ARRAY(json, "commands", &commands);
-  BCON_APPEND(json, "bad", BCON_BOOL(c->state == CLAIM_HOLDS && r->place != IN_LINES), "values",
+  BCON_APPEND(json, "bad", BCON_BOOL(c->state == CLAIM_HOLDS && r->place >= IN_ROW), "values",
               BCON_DOCUMENT(claim_fields(a, c)));
   return json;
 }

@@ -251,7 +251,36 @@ static struct claim *add_wait(struct derivation *x, enum claim_kind kind, const 
   return c;
 }
 
-// Daemons also report ordinary waits, so a claim begins only if the awaited member or set has failed.
+// Returns true if the primary of `set` cannot reach the primary of `other`, or of any other set if `other` is NULL.
+static bool misses_set(const struct derivation *x, const char *set, const char *other) {
+  struct set_health h = evidence_health(x->a, x->e, set);
+  for (size_t i = 0; i < h.unreached.n; i++)
+    if (!other || is(h.unreached.items[i]->set, other)) return evidence_is_settled(x->e, set, NULL);
+  return false;
+}
+
+// Returns true if a set cannot complete majority writes at once, or if its primary cannot reach another one.
+static bool has_obstacle(const struct derivation *x, const char *set) {
+  struct set_health h = evidence_health(x->a, x->e, set);
+  return (h.condition != SET_WRITABLE || h.majority_awaits.n || h.unreached.n) && evidence_is_settled(x->e, set, NULL);
+}
+
+// The report does not name the migration's other shard, so an obstacle in any set can explain why the section lasts.
+static void add_blocked_writes(struct derivation *x, const struct daemon_state *d, const bson_t *section) {
+  struct claim *c = add_wait(x, CLAIM_BLOCKED_WRITES, d, section, d->set);
+  BCON_APPEND(c->values, "set", BCON_UTF8(d->set), "_awaited", CONFIG_SET);
+  if (lacks_majority(x, CONFIG_SET))
+    PUT(c, "_need", "majority");
+  else if (misses_set(x, d->set, CONFIG_SET))
+    PUT(c, "_need", "link");
+  else if (evidence_health(x->a, x->e, CONFIG_SET).condition != SET_WRITABLE)
+    PUT(c, "_need", "writes");
+  c->continues = true;
+  for (size_t i = 0; c->continues && i < x->e->n; i++)
+    c->continues = !evidence_starts_set(x->e, i) || !has_obstacle(x, x->e->daemons[i]->set);
+}
+
+// Daemons also report ordinary waits, so a claim begins only if the awaited member, set or link has failed.
 static void add_waits(struct derivation *x, const struct daemon_state *d) {
   bson_t row;
   for (struct array_reader r = array_at(d->faults, "frozenWaits"); array_next_doc(&r, &row);) {
@@ -262,15 +291,15 @@ static void add_waits(struct derivation *x, const struct daemon_state *d) {
     c->continues = !is_frozen(member);
   }
   for (struct array_reader r = array_at(d->faults, "shardWaits"); array_next_doc(&r, &row);) {
-    struct claim *c = add_wait(x, CLAIM_BLOCKED, d, &row, doc_str(&row, "shard", ""));
-    PUT(c, "set", doc_str(&row, "shard", ""));
-    c->continues = !lacks_majority(x, doc_str(&row, "shard", ""));
+    const char *shard = doc_str(&row, "shard", "");
+    struct claim *c = add_wait(x, CLAIM_BLOCKED, d, &row, shard);
+    bool is_cut = !d->is_router && misses_set(x, d->set, shard);
+    PUT(c, "set", shard);
+    if (is_cut) PUT(c, "_from", d->name);
+    c->continues = !is_cut && !lacks_majority(x, shard);
   }
-  for (struct array_reader r = array_at(d->faults, "criticalSections"); array_next_doc(&r, &row);) {
-    struct claim *c = add_wait(x, CLAIM_BLOCKED_WRITES, d, &row, d->set);
-    BCON_APPEND(c->values, "set", BCON_UTF8(d->set), "_awaited", CONFIG_SET);
-    c->continues = !lacks_majority(x, CONFIG_SET);
-  }
+  for (struct array_reader r = array_at(d->faults, "criticalSections"); array_next_doc(&r, &row);)
+    add_blocked_writes(x, d, &row);
 }
 
 static void add_hold(struct derivation *x) {
@@ -330,8 +359,12 @@ static void put_remedy(const struct derivation *x, struct claim *c, const struct
   if (commands.n) PUT(c, "commands", commands.bson);
 }
 
+static bool has_outage(const struct set_health *h) {
+  return h->condition != SET_WRITABLE || h->mismatch;
+}
+
 static struct claim *add_outage(struct derivation *x, const char *set, const struct set_health *h) {
-  if (h->condition == SET_WRITABLE && !h->mismatch) return NULL;
+  if (!has_outage(h)) return NULL;
   struct claim *c = ADD(x, CLAIM_OUTAGE, NULL, "%s", set);
   const char *form = outage_form(h), *condition = health_condition_name(h->condition);
   size_t silent = 0, timed = 0;
@@ -349,6 +382,7 @@ static struct claim *add_outage(struct derivation *x, const char *set, const str
   if (is(form, "no primary")) {
     PUT(c, "_cause", vacancy_cause(h));
     PUT(c, "_observer", silent ? observer_name(x->e) : NULL);
+    if (silent) PUT(c, "_viewer", arena_printf(x->a, "%s%s", x->e->observer ? "the router " : "", observer_name(x->e)));
     PUT(c, "_partition", (bool)(silent - timed > 1 && 2 * (int)(silent - timed) > h->voters));
     PUT(c, "_config", (bool)(is(set, CONFIG_SET) && !h->can_elect));
   }
@@ -369,6 +403,16 @@ static struct claim *add_outage(struct derivation *x, const char *set, const str
 struct claim *claims_derive_outage(struct arena *a, const struct evidence *e, const char *set) {
   struct set_health h = evidence_health(a, e, set);
   return add_outage(&(struct derivation){a, e}, set, &h);
+}
+
+struct claim *claims_derive_no_member(struct arena *a, const char *set, const char *reason, int64_t now_ms) {
+  struct claim *c = claims_add(a, &(struct claims){0}, CLAIM_OUTAGE, NULL, "%s", set);
+  size_t length = reason ? strlen(reason) : 0;
+  c->when.latest_ms = now_ms;
+  BCON_APPEND(c->values, "set", BCON_UTF8(set), "condition", BCON_UTF8(health_condition_name(SET_NO_MAJORITY)), "_why",
+              BCON_UTF8(length ? "mismatch" : "no member"));
+  if (length) PUT(c, "_mismatch", arena_strndup(a, reason, length - (reason[length - 1] == '.')));
+  return c;
 }
 
 // --- other claims about a set ---
@@ -443,7 +487,8 @@ static void add_client_waits(struct derivation *x, const struct roster *r, const
   PUT(c, "_missing", &h->missing);
 }
 
-static void add_set(struct derivation *x, const char *set) {
+// Returns true if the set has no outage, even if it is not settled.
+static bool add_set(struct derivation *x, const char *set) {
   const struct roster *r = evidence_roster(x->a, x->e, set);
   const struct set_health h = health_judge(r, set);
   const struct daemon_state *primary = evidence_primary(x->e, set);
@@ -456,11 +501,12 @@ static void add_set(struct derivation *x, const char *set) {
     c->role = primary->probed;
     c->continues = !is_settled || !h.index_awaits.n;
   }
-  if (!is_settled) return;
+  if (!is_settled) return !has_outage(&h);
   struct claim *outage = add_outage(x, set, &h);
   if (outage) outage->when.latest_ms = since_ms;
   add_links(x, set, &h);
   add_client_waits(x, r, set, &h);
+  return !outage;
 }
 
 // --- all claims ---
@@ -471,7 +517,8 @@ static void add_problems(struct derivation *x) {
     struct claim *c = ADD(x, CLAIM_PROBLEM, NULL, "%s %s %s %s", doc_str(&p, "kind", ""), doc_str(&p, "set", ""),
                           doc_str(&p, "name", ""), doc_str(&p, "ns", ""));
     bson_copy_to_excluding_noinit(&p, c->values, "text", NULL);
-    BCON_APPEND(c->values, "_text", BCON_UTF8(doc_str(&p, "text", "")), "lasts", BCON_BOOL(true));
+    const char *text = doc_str(&p, "text", ""), *remedy = text + strnlen(text, strlen(doc_str(&p, "summary", "")) + 1);
+    BCON_APPEND(c->values, "_remedy", BCON_UTF8(remedy), "lasts", BCON_BOOL(true));
   }
 }
 
@@ -485,9 +532,17 @@ static void add_unanswered(struct derivation *x) {
   BCON_APPEND(c->values, "state", BCON_UTF8(state), "_timeout", BCON_BOOL(is(state, "unresponsive")));
 }
 
+// The claim of an outage lasts until its set is settled, so the summary cannot begin before that.
+static void add_summary(struct derivation *x) {
+  struct claim *c = ADD(x, CLAIM_SUMMARY, NULL, "of all sets");
+  c->continues = !evidence_is_settled(x->e, NULL, NULL);
+  PUT(c, "_sharded", (bool)x->e->observer);
+}
+
 static void add_all(struct derivation *x) {
   const struct evidence *e = x->e;
   bool is_complete = evidence_is_complete(e);
+  size_t sets = 0, writable_sets = 0;
   add_unanswered(x);
   if (e->observer && is_complete && evidence_is_blind(e)) {
     BCON_APPEND(ADD(x, CLAIM_BLIND, e->observer, "%s", e->observer->id)->values, "name", BCON_UTF8(e->observer->name),
@@ -503,9 +558,12 @@ static void add_all(struct derivation *x) {
     add_timers(x, d);
     if (daemon_reports(d)) add_reported(x, d);
     if (daemon_reports(d)) add_waits(x, d);
-    if (evidence_starts_set(e, i)) add_set(x, d->set);
+    if (!evidence_starts_set(e, i)) continue;
+    sets++;
+    writable_sets += add_set(x, d->set);
   }
   if (!is_complete) return;
+  if (sets && writable_sets == sets) add_summary(x);
   add_hold(x);
   add_problems(x);
 }

@@ -20,23 +20,35 @@ enum claim_state { CLAIM_HOLDS, CLAIM_ENDED, CLAIM_UNKNOWN };
 enum claim_ending {
   ENDS_NEVER,              // it describes an event
   ENDS_AT_ONCE,            // its absence from the evidence
+  ENDS_WITH_SIGHT,         // the same, while the witness still observes
   ENDS_WITH_STATE,         // another state of the witness
   ENDS_WITH_ANSWER,        // the witness observes again
   ENDS_WITH_PROBE,         // the same observer reaches the witness
   ENDS_WITH_REPLY,         // a reply of the witness, whose next process does not have the fault either
+  ENDS_WITH_SAME_RUN,      // a reply of the same process
   ENDS_WITH_REPORT,        // a reply of the same process in the same role, because a successor can take over a wait
   ENDS_WITH_ROLE,          // a reply of the same process in a known role
+  ENDS_WITH_DEMOTION,      // a reply of the same process as a secondary
   ENDS_WITH_CATCH_UP,      // a reply without a lag
   ENDS_WITH_REPAIR,        // the launcher or either end no longer lists the cut
-  ENDS_WITH_LINK,          // both ends reply, and neither misses the other
+  ENDS_WITH_ROUTE,         // both ends reply, and neither misses the other
+  ENDS_WITH_LINK,          // the same, and both report their links
   ENDS_WITH_HEALTH,        // the set is settled
+  ENDS_WITH_RECOVERY,      // the same, and no silence of a member puts its primary in doubt
   ENDS_WITH_WRITES,        // the set is settled and writable, and its primary replies
   ENDS_WITH_CURRENT_POINT, // the same, and no member holds the majority commit point back
 };
 
-// Every claim with a sentence gets a line in `watch` or a step of the replay. From IN_ROW on, the pages also list it while
-// it holds, and `status` shows it in that place.
-enum claim_place { IN_LINES, IN_ROW, IN_PROBLEMS, IN_NOTES, IN_SET_TEXT };
+// A claim gets a line in `watch` or a step of the replay if it has a sentence, unless it is the summary. From IN_ROW on, the
+// pages also list it as trouble while it holds, and `status` shows it in that place.
+enum claim_place { IN_LINES, IN_SUMMARY, IN_ROW, IN_PROBLEMS, IN_NOTES, IN_SET_TEXT };
+
+// What happens to the values of a claim that is derived again.
+enum claim_keeping {
+  TAKES_NEW_VALUES,
+  KEEPS_VALUES,
+  KEEPS_ANNOUNCED, // once it has had its line, it keeps its values and its witness
+};
 
 // A row of claims.def. A missing sentence, or one that turns out empty, means that there is nothing to say.
 struct claim_rules {
@@ -49,6 +61,17 @@ struct claim_rules {
   const char *merges;     // claims that differ only in this array share a sentence
   const char *step;       // of the replay
   int64_t patience_ms;    // a shorter condition is not worth a line
+  const char *past;       // the sentence with which a replay names this fault among the circumstances of its story
+  // The remaining columns are for the claim log.
+  enum claim_keeping keeping;
+  const char *end_record;          // the kind of the witness's record that dates the end
+  bool end_has_state, end_has_lag; // the end has the witness's present `state` or `lagSeconds`
+  bool stays_unknown;              // no later evidence ends it once it is unknown
+  bool outlasts_blindness;         // it still holds while the observer reaches nobody
+  bool is_provisional;             // it gets no line if another claim replaces it before that line is due
+  bool is_of_observer; // it gets no line if it ends before that line is due, and another router observes by then
+  bool is_only_news;   // it gets no line if it held when the log began
+  bool awaits_cause;   // its line waits until its set is settled, and no later line overtakes it
 };
 extern const struct claim_rules claim_rules[CLAIM_KINDS];
 
@@ -77,6 +100,8 @@ struct claims {
 
 // Returns the claims that hold, in the order of claims.def. Incomplete evidence yields only the launcher's claims.
 struct claims claims_derive(struct arena *a, const struct evidence *e);
+// Returns the claim that the observer knows no member of a set. `reason` may be NULL if none has responded.
+struct claim *claims_derive_no_member(struct arena *a, const char *set, const char *reason, int64_t now_ms);
 // Returns the claims about the past elections of a set, and about their steps.
 struct claims claims_derive_history(struct arena *a, const struct evidence *e, const char *set);
 // Returns the claim about a set's outage even if the set is not settled, or NULL if it is writable.

@@ -141,11 +141,11 @@ static void put_voters(struct search *s, struct claim *c, const struct record *f
   PUT(c, "_others", others.bson);
 }
 
-static void add_steps(struct search *s, const struct daemon_state *d, const char *replica_set) {
+static void add_steps(struct search *s, const struct daemon_state *d) {
   const struct records *all = records_of(s, d->id);
   for (size_t i = 0; i < all->n; i++) {
     const struct record *r = &all->items[i];
-    if (d->is_router && !has(r, "set", replica_set)) continue;
+    if (d->is_router && !has(r, "set", s->set)) continue;
     enum claim_kind kind = kind_of(r, i + 1 < all->n ? r + 1 : NULL);
     if (kind == CLAIM_KINDS) continue;
     struct claim *c =
@@ -379,11 +379,9 @@ static void add_elections(struct search *s, const struct daemon_state *d) {
 
 struct claims claims_derive_history(struct arena *a, const struct evidence *e, const char *set) {
   struct search s = {a, e, set};
-  const char *replica_set = set;
-  for (size_t i = 0; i < e->n; i++) { // The routers come last.
+  for (size_t i = 0; i < e->n; i++) {
     const struct daemon_state *d = e->daemons[i];
-    if (!strcmp(d->set, set)) replica_set = d->replica_set;
-    if (d->is_router || !strcmp(d->set, set)) add_steps(&s, d, replica_set);
+    if (d->is_router || !strcmp(d->set, set)) add_steps(&s, d);
   }
   for (size_t i = 0; i < e->n; i++)
     if (!strcmp(e->daemons[i]->set, set)) add_elections(&s, e->daemons[i]);

@@ -133,7 +133,8 @@ void evidence_add_roster(struct evidence *e, const struct roster *r, int64_t now
 struct roster *evidence_roster(struct arena *a, const struct evidence *e, const char *set);
 struct set_health evidence_health(struct arena *a, const struct evidence *e, const char *set);
 // Returns true if each member of the set has been observed after the last change of any of them, so that all their states
-// were true at one instant. Sets *since_ms to the time of that change, or to 0, unless the pointer is NULL.
+// were true at one instant. If `set` is NULL, that applies to the members of all sets. Sets *since_ms to the time of that
+// change, or to 0, unless the pointer is NULL.
 bool evidence_is_settled(const struct evidence *e, const char *set, int64_t *since_ms);
 // Returns true if a daemon reports that it does not reach a running one. With `doubtful`, only a report that may still be
 // outdated counts.

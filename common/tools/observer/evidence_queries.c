@@ -87,7 +87,7 @@ bool evidence_is_settled(const struct evidence *e, const char *set, int64_t *sin
   int64_t changed_ms = 0, oldest_ms = INT64_MAX;
   for (size_t i = 0; i < e->n; i++) {
     const struct daemon_state *d = e->daemons[i];
-    if (d->removed || strcmp(d->set, set) != 0) continue;
+    if (d->removed || (set ? strcmp(d->set, set) != 0 : d->is_router)) continue;
     changed_ms = BSON_MAX(changed_ms, d->changed_ms);
     oldest_ms = BSON_MIN(oldest_ms, d->outdated ? -1 : confirmed_ms(e, d));
   }

@@ -64,24 +64,15 @@ static const bson_t *json_array(struct arena *a, struct claims claims) {
   return array.bson;
 }
 
-// Returns NULL unless every set is known to have a primary.
-static const char *summary_text(struct arena *a, const struct evidence *e) {
-  for (size_t i = 0; i < e->n; i++) {
-    const char *set = e->daemons[i]->set;
-    if (evidence_starts_set(e, i) && !evidence_health(a, e, set).primary) return NULL;
-  }
-  return evidence_is_blind(e) ? NULL
-         : e->observer        ? "Every replica set has a primary."
-                              : "The replica set has a primary.";
-}
-
 void observer_publish_claims(struct observer *o) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   if (!o->log || !claim_log_current(o->log)) return;
   struct claims changes = claim_log_take(o->log, a, loop_now_ms(o->loop));
-  const char *summary = summary_text(a, o->evidence);
-  bson_t *fields = ARENA_BCON(a, "now", BCON_ARRAY(json_array(a, claims_merge(a, claim_log_current(o->log), IN_ROW))));
-  if (summary) BSON_APPEND_UTF8(fields, "summary", summary);
+  const struct claims *current = claim_log_current(o->log);
+  bson_t *fields = ARENA_BCON(a, "now", BCON_ARRAY(json_array(a, claims_merge(a, current, IN_ROW))));
+  for (size_t i = 0; i < current->n; i++)
+    if (claim_rules[current->items[i]->kind].place == IN_SUMMARY)
+      BSON_APPEND_UTF8(fields, "summary", claim_text(a, current->items[i]));
   if (!is_news(o, fields, &o->claims) && !changes.n) return;
   BCON_APPEND(fields, "changes", BCON_ARRAY(json_array(a, changes)));
   o->publish(o->ctx, "claims", fields);

@@ -15,11 +15,12 @@ export const claimKinds = () => execFileSync(PROGRAM, ['kinds'], { encoding: 'ut
 /** Returns the claims in facts of the kind "claimed". */
 export const claimsIn = facts => facts.map(({ at, details }) => ({ ...details, reportedAt: at }));
 
-/** Returns the claims that an observer reports while it receives these observations. */
+/** Returns the `claims` that an observer reports while it receives these observations, and the `lists` of those that hold together. */
 export function derive(observations) {
   const plain = !observations.some(fact => fact.details.event?.set === 'config');
   const input = observations.map(fact => `${JSON.stringify(fact.what === 'awaited' ? { ...fact, details: { ...fact.details, plain } } : fact)}\n`).join('');
-  return claimsIn(execFileSync(PROGRAM, { input, encoding: 'utf8', maxBuffer: Infinity }).split('\n').filter(Boolean).map(line => JSON.parse(line)));
+  const lines = execFileSync(PROGRAM, { input, encoding: 'utf8', maxBuffer: Infinity }).split('\n').filter(Boolean).map(line => JSON.parse(line));
+  return { claims: claimsIn(lines.filter(line => line.details)), lists: lines.filter(line => line.shown) };
 }
 
 /** Records the observations and the claims of a real router until `signal` aborts. */

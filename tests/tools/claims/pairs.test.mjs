@@ -93,7 +93,7 @@ describe('the observers make no false claim', { concurrency: true }, () => {
       end.abort();
       assert.equal((await w.stop()).code, 0);
       const { observations, claims } = await recording ?? {}, truths = cluster.truths();
-      const subsets = Object.entries(observations ? subsetsOf(observations, random) : {}).map(([description, subset]) => [description, derive(subset)]);
+      const subsets = Object.entries(observations ? subsetsOf(observations, random) : {}).map(([description, subset]) => [description, derive(subset).claims]);
       const accounts = [['watch', lines()], ['the router', claims ?? []], ...subsets];
       t.diagnostic(`${accounts.flatMap(([, all]) => all).length} claims`);
       assert.deepEqual(accounts.flatMap(([observer, all]) => falseClaims(truths, all).map(text => `${observer}: ${text}`)), []);

@@ -112,6 +112,7 @@ export const CONDITIONS = {
   timer: (now, { name, fault }) => !!now.of(name).timers?.includes(fault),
   behind: simulated((now, { names }) => each(now, names, d => now.members(d.set).some(other => other.applied > (d.applied ?? 0))) && undefined),
   pending: simulated((now, { name }) => now.of(name).pendingWrites > 0),
+  summary: now => [...new Set(now.all.map(d => d.set))].filter(set => !['mongos', 'watch'].includes(set)).map(set => primaries(now, set).length > 0).every(Boolean),
   outage: (now, { set, condition }) => OUTAGES[condition](now, set),
   'old reads': simulated((now, { set }) => now.members(set).some(d => d.majority < d.applied) && undefined),
   frozen: (now, { names }) => (names.length ? agreed(names.map(name => isSilent(now, { name }))) : undefined),

@@ -13,6 +13,7 @@ import { parseArgs } from 'node:util';
 import { bin, seed } from '../../support/environment.mjs';
 import { randomNumbers } from '../../support/random.mjs';
 import { falseClaims, omissions, staleClaims } from './check.mjs';
+import { contradictions } from './contradictions.mjs';
 import { claimKinds, claimsIn, derive, subsetsOf, withLauncher } from './evidence.mjs';
 import { CONDITIONS, EVENTS } from './predicates.mjs';
 import { Truth } from './truth.mjs';
@@ -73,15 +74,18 @@ function check(facts, isPunctual, random) {
     for (const { kind } of claims) counts.set(kind, (counts.get(kind) ?? 0) + 1);
     found.push(...[...falseClaims([truth], claims), ...further(claims)].map(text => `${observer}: ${text}`));
   };
+  const judgeDerived = (observer, { claims, lists }, further = () => []) => judge(observer, claims, () => [...further(claims), ...contradictions(lists)]);
   const missing = hasLauncher => claims => singleFaults(truth).flatMap(fault => omissions(truth, claims, { ...fault, hasLauncher }));
   judge('the lines of watch', claimsOfEvents(factsOf('watch', 'printed').map(fact => fact.details)));
   judge('watch', claimsIn(factsOf('watch', 'claimed')), missing(false));
   judge('the status', shownClaims(factsOf('watch', 'shown', 'ended')), claims => (isPunctual ? staleClaims(truth, claims) : []));
   for (const router of ['mongos-0', 'mongos-1']) judge(router, claimsIn(factsOf(router, 'claimed')));
+  for (const name of ['watch', 'mongos-0', 'mongos-1'])
+    judge(name, [], () => contradictions(factsOf(name, 'shown').map(({ at, details }) => ({ at, shown: details.claims }))));
   const observations = factsOf('watch', 'awaited', 'observed'), launched = withLauncher(observations, truth);
-  judge('with a launcher', derive(launched), missing(true));
+  judgeDerived('with a launcher', derive(launched), missing(true));
   const [origin, all] = random() < 0.5 ? ['', observations] : ['with a launcher, ', launched];
-  for (const [description, subset] of Object.entries(subsetsOf(all, random))) judge(origin + description, derive(subset));
+  for (const [description, subset] of Object.entries(subsetsOf(all, random))) judgeDerived(origin + description, derive(subset));
   return found;
 }
 

@@ -250,6 +250,37 @@ static void an_election_keeps_its_values_when_its_records_are_dropped(void **sta
   }
 }
 
+static bool holds(enum claim_kind kind) {
+  const struct claims *current = claim_log_current(printer.log);
+  for (size_t i = 0; i < current->n; i++)
+    if (current->items[i]->kind == kind) return true;
+  return false;
+}
+
+static void the_summary_waits_for_the_end_of_the_outage(void **state) {
+  probe(1, DOWN);
+  assert_true(holds(CLAIM_SUMMARY));
+  probe(0, DOWN);
+  assert_false(holds(CLAIM_SUMMARY));
+  probe_all();
+  probe(1, HEALTHY);
+  probe(2, PRIMARY ",'term':2");
+  assert_true(holds(CLAIM_OUTAGE) && !holds(CLAIM_SUMMARY));
+  probe_all();
+  assert_true(!holds(CLAIM_OUTAGE) && holds(CLAIM_SUMMARY));
+}
+
+static void a_critical_section_is_named_while_its_donor_is_cut_from_the_config_servers(void **state) {
+  static const char config[] = "'host':'c0','name':'c0','set':'config'," PRIMARY;
+  probe(0, config);
+  evidence_add(evidence, "roster", JSON("{'hosts':['c0','m0','m1','m2']}"));
+  probe(0, PRIMARY ",'criticalSections':[{'ns':'a.b'}]");
+  expect_lines("c0 has joined");
+  probe(0, PRIMARY ",'criticalSections':[{'ns':'a.b'}],'cutFrom':['c0']");
+  probe_all();
+  assert_parts(PRINTED(print_due()), "blocks the writes to a.b|cannot commit while rs cannot reach the config servers");
+}
+
 static void names_are_never_taken_for_templates(void **state) {
   probe(1, "'clientCuts':[{'app':'[{name}]%s'}]");
   expect_lines("m1 is cut from app:[{name}]%s.");
@@ -275,6 +306,8 @@ int main(void) {
       cmocka_unit_test_setup(a_resumption_does_not_date_the_cut_that_the_pause_has_hidden, begin),
       cmocka_unit_test_setup(a_kill_is_not_joined_to_an_election_after_an_unrecorded_return, begin),
       cmocka_unit_test_setup(an_election_keeps_its_values_when_its_records_are_dropped, begin),
+      cmocka_unit_test_setup(the_summary_waits_for_the_end_of_the_outage, begin),
+      cmocka_unit_test_setup(a_critical_section_is_named_while_its_donor_is_cut_from_the_config_servers, begin),
       cmocka_unit_test_setup(names_are_never_taken_for_templates, begin),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
