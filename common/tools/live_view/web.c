@@ -266,10 +266,12 @@ static void write_hello(struct page *p) {
   bson_t *hello =
       ARENA_BCON(a, "version", BCON_UTF8(shardlet_own_version), "container", BCON_BOOL(runs_in_container()));
   if (runs_in_pod()) BSON_APPEND_UTF8(hello, "kubectl", kubectl_command(a));
-  if (runs_in_container() || launcher_there()) BSON_APPEND_UTF8(hello, "command", user_command(a, "{words}"));
   BSON_APPEND_UTF8(hello, "compose", user_compose_command(a));
   BSON_APPEND_INT64(hello, "backlog", (int64_t)(journal_next(owner->journal) - p->next));
   owner->page_opens(owner->ctx, hello);
+  // Otherwise the page builds its commands from its own address, which is that of a router.
+  if (runs_in_container() || launcher_there() || !doc_has(hello, "router"))
+    BSON_APPEND_UTF8(hello, "command", user_command(a, "{words}"));
   buf_printf(&p->hello, "retry: 1000\ndata: {\"type\":\"hello\",\"at\":%lld", (long long)clock_wall_ms());
   json_fields(&p->hello, hello);
   buf_printf(&p->hello, "}\n\n");

@@ -72,8 +72,12 @@ void set_page_open(struct fleet *f) {
   struct error ignored;
   if (s->access.security->access_control || *s->access.uri_options) return;
   if (!uri_parse(f->arena, f->uri, &page->uri, &ignored)) return;
-  page->server = page_server_new(&(struct page_settings){
-      .loop = f->loop, .uri = &page->uri, .set = s->plain_set, .has_launcher = true, .forwarded = s->view_forwarded});
+  page->server = page_server_new(&(struct page_settings){.loop = f->loop,
+                                                         .uri = &page->uri,
+                                                         .set = s->plain_set,
+                                                         .has_launcher = true,
+                                                         .launcher_folder = ".",
+                                                         .forwarded = s->view_forwarded});
   f->page = page;
   int port = s->port + s->members;
   if (belongs_to_daemon(f, port) || !listen_on(f, port, &ignored)) leave_port(f, port);

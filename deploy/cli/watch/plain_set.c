@@ -245,12 +245,16 @@ static void examine_host(struct operation *op, size_t i, void *search) {
                     "%s has no replica set configuration. It needs rs.initiate(), or rs.add() on its primary.", host);
 }
 
-static void start(struct operation *op, struct plain_set *s, struct evidence *p, const bson_t *config) {
-  static const uint64_t only_keyframe = 1;
+static const char *configured_hosts(struct arena *a, const bson_t *config) {
   const char *hosts = "";
   bson_t row;
   for (struct array_reader r = array_at(config, "members"); array_next_doc(&r, &row);)
-    hosts = arena_printf(op->arena, "%s%s%s", hosts, *hosts ? "," : "", doc_str(&row, "host", ""));
+    hosts = arena_printf(a, "%s%s%s", hosts, *hosts ? "," : "", doc_str(&row, "host", ""));
+  return hosts;
+}
+
+static void start(struct operation *op, struct plain_set *s, struct evidence *p, const char *hosts) {
+  static const uint64_t only_keyframe = 1;
   s->observer = (struct observer){.loop = op->loop,
                                   .evidence = p,
                                   .keyframe = &only_keyframe,
@@ -266,6 +270,17 @@ static void start(struct operation *op, struct plain_set *s, struct evidence *p,
   s->op = operation_start(op->loop, "observe", run, s);
 }
 
+struct plain_set *plain_set_open_known(struct operation *op, const struct uri *uri, const char *name, const char *hosts,
+                                       struct evidence *p) {
+  struct plain_set *s = arena_zalloc(p->arena, sizeof *s);
+  s->connections = s->probes = (struct connections){.arena = p->arena, .uri = uri};
+  s->name = arena_strdup(p->arena, name);
+  s->seed = s->seed_id = arena_strndup(p->arena, hosts, strcspn(hosts, ","));
+  s->hello = arena_bson(p->arena);
+  start(op, s, p, hosts);
+  return s;
+}
+
 bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct evidence *p,
                     struct plain_set **set, struct error *err) {
   struct plain_set *s = arena_zalloc(p->arena, sizeof *s);
@@ -274,7 +289,7 @@ bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_sh
   op_parallel(op, uri->n_hosts, examine_host, &x);
   *set = x.config && !x.found_router ? s : NULL;
   if (*set) {
-    start(op, s, p, x.config);
+    start(op, s, p, configured_hosts(op->arena, x.config));
     return true;
   }
   connections_close(&s->connections);

@@ -13,6 +13,10 @@ struct plain_set;
 // with `accepts_shard`. Fails with a sentence for the user if the set cannot be observed.
 [[nodiscard]] bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct evidence *p,
                                   struct plain_set **set, struct error *err);
+// Does the same for a set whose members are known, even if none of them responds. `hosts` has their configured addresses,
+// separated by commas.
+struct plain_set *plain_set_open_known(struct operation *op, const struct uri *uri, const char *name, const char *hosts,
+                                       struct evidence *p);
 // Passes each later event of the observer to on_event(), with the fields `type` and `at`. The function must not yield.
 void plain_set_forward_events(struct plain_set *s, void (*on_event)(void *ctx, const bson_t *event), void *ctx);
 // Leaves the events `process` and `launcher` to the caller, who can ask the launcher even if no member responds.

@@ -67,11 +67,7 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     (void)view_choose(v, v->sets, doc_str(order, "set", ""));
     return true;
   }
-  if (!strcmp(what, "demo")) {
-    if (!demo_start(v, doc_str(order, "name", ""), doc_str(order, "set", NULL), err)) return false;
-    writer_end_lesson(v->writer);
-    return true;
-  }
+  if (!strcmp(what, "demo")) return demo_start(v, doc_str(order, "name", ""), doc_str(order, "set", NULL), err);
   if (!strcmp(what, "writer")) {
     writer_switch(v->writer, doc_bool(order, "on", false), false);
     return !doc_bool(order, "on", false) || v->demonstrates || demo_start(v, "sample", NULL, err);

@@ -397,6 +397,7 @@ static void run_demo(struct operation *op, void *arg) {
   else
     set_demo_run(op, &d->view->stage, d->set_demo, d->set);
   d->view->demonstrates = false;
+  writer_end_lesson(d->view->writer);
   bson_free(d->set);
   free(d);
 }

@@ -52,7 +52,7 @@ struct writer {
   int64_t sent, acknowledged, failed, checked, lost;
   unsigned next_check; // the loop whose orders are looked for
   bool suspended;
-  bool for_lesson; // a lesson has started the writer, and the next lesson stops it
+  bool for_lesson; // a lesson has started the writer, so it stops with that lesson
   char *avoided[2];
 };
 

@@ -87,6 +87,7 @@ export const steps = {
     await says('#writer', 'Start writer');
     await playsInSetView('Kill a primary');
     await happened('after it last heard from');
+    await press('Start writer');
     await says('#writer', 'Stop writer');
     assert.equal(await page.locator('#collection').inputValue(), 'live_view.orders');
   },

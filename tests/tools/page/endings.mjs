@@ -190,7 +190,7 @@ export const steps = {
     await playsInSetView(name);
     await concludes(name, 'All members are healthy');
     await card(/became the primary of sh1/, 'sh1');
-    await press('Stop writer');
+    await says('#writer', 'Start writer');
     await isHealthy();
   }])),
   ...demo('Restart a secondary', 'has since repaired the shard', {

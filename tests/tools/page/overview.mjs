@@ -73,8 +73,8 @@ export const steps = {
     await press('Chunk map');
     await counts('#names .shard-row', 2);
   },
-  'the next lesson stops that writer, but not one that the user has started': async () => {
-    await says('#writer', 'Stop writer');
+  'a lesson stops its own writer, but not one that the user has started': async () => {
+    await says('#writer', 'Start writer');
     await press('Find by key');
     await says('#lesson', 'customerId: 470');
     await press('Start writer');

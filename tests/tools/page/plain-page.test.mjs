@@ -64,15 +64,19 @@ test("the page's writer counts a deleted insert as lost", quickToo(), async t =>
   await page.event('writer', e => !e.on, from);
 });
 
-test('a page that opens during a complete outage is told of it', async t => {
-  const cluster = await launch(t);
-  await cluster.kill('rs0');
-  const page = await openPage(t, cluster.port + 1, 'acted');
-  const { now } = await page.event('claims', e => e.now.length);
-  has(now[0], { kind: 'outage', text: 'No member of rs0 can be reached.' });
-  const from = page.events.length;
-  await cluster.revive();
-  await page.event('claims', e => !e.now.length, from);
+test('a page that opens during a complete outage is told of it, and can repair it under a launcher', async t => {
+  const cluster = await launch(t, { members: 3 }), watched = async (...words) => new URL((await startWatch(t, [...words, '--page', '0']).event('page')).url).port;
+  const ports = [cluster.port + 3, await watched('--data', cluster.data)], byUri = await watched('--uri', cluster.uri), names = ['rs0-1', 'rs0-2', 'rs0-3'];
+  for (const name of names) await cluster.kill(name);
+  has((await (await openPage(t, byUri, 'acted')).event('claims', e => e.now.length)).now[0], { kind: 'outage', text: 'No member of rs0 can be reached.' });
+  const pages = await Promise.all(ports.map(port => openPage(t, port)));
+  for (const page of pages) {
+    const { now } = await page.event('claims', e => e.now[0]?.kind === 'outage');
+    assert.deepEqual(now.slice(1).map(c => c.text), names.map(name => `${name} was killed.`));
+    assert.match(page.events[0].command, /^shardlet \{words\} --(data|port) /);
+  }
+  for (const [i, member] of names.entries()) assert.ok((await pages[i % 2].act({ do: 'revive', member })).ok);
+  for (const page of pages) await page.event('claims', e => !e.now.length && e.summary);
 });
 
 test('the journal outlasts a slow change of pages', t => Promise.all([0, 1].map(async shards => {

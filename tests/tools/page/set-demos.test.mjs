@@ -32,6 +32,7 @@ for (const [kind, shards] of [['a cluster', 2], ['a plain set', 0]]) {
       assert.ok(run.all('member').some(e => e.role === 'primary' && e.set === set && e.host !== before.host));
       assert.equal((await page.event('writer_checked', e => e.set === set && e.through > run.at)).lost, 0);
       assert.ok(run.all('writer_set').some(e => e.set === set));
+      await page.event('writer', e => !e.on && e.at >= run.at);
       await isWhole();
     }
     assert.match((await page.demo('lag')).error, /`shardlet up (--data|--temporary) .* --port \d+ --realistic`/);

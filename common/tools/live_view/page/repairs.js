@@ -38,7 +38,8 @@ export const actionNames = {
  */
 export function canAct(state, action, d) {
   const replies = (/** @type {Daemon} */ one) => !['unreachable', 'unresponsive'].includes(one.found);
-  if (!state.hello.actions?.includes(action) || !daemonsOf(state).some(replies)) return false;
+  const hasAgent = state.hello.reachesLauncher || daemonsOf(state).some(replies);
+  if (!state.hello.actions?.includes(action) || !hasAgent) return false;
   return state.hello.launcher ? d.host in state.launched : action === 'join' || replies(d);
 }
 

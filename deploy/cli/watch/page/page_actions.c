@@ -3,10 +3,11 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/tools/control/launcher_client.h"
 #include "common/tools/live_view/set_demos.h"
 #include "deploy/cli/watch/page/page_writer.h"
 
-enum { FIRST_INSERTS = 30, FIRST_INSERTS_MS = 10000, MAX_REPAIRS = 8 };
+enum { FIRST_INSERTS = 30, FIRST_INSERTS_MS = 10000, MAX_REPAIRS = 8, REPAIR_MS = 40000 };
 
 static const char *const repair_actions[] = {"continue", "join", "revive"}; // The last one needs a launcher.
 
@@ -20,6 +21,7 @@ struct repair {
 struct page_actions {
   struct stage stage;
   struct plain_set *set;
+  const char *launcher; // the path of its socket, or NULL
   struct page_writer *writer;
   const struct set_demo *demo;
   struct operation *demonstrating; // NULL if no demonstration runs
@@ -71,6 +73,7 @@ static const char *address_of(void *actions, const char *host) {
 static void demonstrate(struct operation *op, void *actions) {
   struct page_actions *x = actions;
   set_demo_run(op, &x->stage, x->demo, NULL);
+  page_writer_end_lesson(x->writer);
   x->demonstrating = NULL;
 }
 
@@ -78,9 +81,18 @@ static void demonstrate(struct operation *op, void *actions) {
   if (x->demonstrating) return error_set(err, ERR_ConflictingOperationInProgress, "Another demonstration is running.");
   x->demo = set_demo_find(name);
   if (!x->demo) return error_set(err, ERR_BadValue, "Unknown demonstration: %s", name);
-  page_writer_end_lesson(x->writer);
   x->demonstrating = operation_start(x->stage.observer->loop, "pageDemo", demonstrate, x);
   return true;
+}
+
+// A member could not pass the request on if all of them are down.
+[[nodiscard]] static bool ask_launcher(struct operation *op, const struct repair *r, struct error *err) {
+  char *json = bson_as_relaxed_extended_json(
+      ARENA_BCON(op->arena, "do", BCON_UTF8(r->action), "what", BCON_UTF8(r->member->name)), NULL);
+  const bson_t *reply = json ? launcher_ask_at(op, r->actions->launcher, json, REPAIR_MS) : NULL;
+  bson_free(json);
+  if (!reply) return error_set(err, ERR_HostUnreachable, "The launcher does not respond.");
+  return doc_bool(reply, "ok", false) || error_set(err, ERR_OperationFailed, "%s", doc_str(reply, "text", ""));
 }
 
 static void repair(struct operation *op, void *arg) {
@@ -89,7 +101,8 @@ static void repair(struct operation *op, void *arg) {
   bson_t *command = arena_bson(op->arena), *failure = arena_bson(op->arena);
   BCON_APPEND(command, "shardletFault", BCON_UTF8(r->action), "what",
               BCON_UTF8(stage_target(&r->actions->stage, r->member)));
-  if (!run_fault(op, r->actions, r->member, command, &err)) {
+  bool is_direct = r->actions->launcher && stage_is_launched(&r->actions->stage, r->member);
+  if (!(is_direct ? ask_launcher(op, r, &err) : run_fault(op, r->actions, r->member, command, &err))) {
     BCON_APPEND(failure, "ok", BCON_BOOL(false), "text", BCON_UTF8(err.message));
     web_publish(r->actions->stage.web, "acted", failure);
   }
@@ -129,10 +142,12 @@ bool page_actions_start(struct page_actions *x, const bson_t *order, struct erro
   return true;
 }
 
-struct page_actions *page_actions_new(struct plain_set *set, const struct uri *uri, struct web *web) {
+struct page_actions *page_actions_new(struct plain_set *set, const struct uri *uri, struct web *web,
+                                      const char *launcher) {
   struct observer *o = plain_set_observer(set);
   struct page_actions *x = arena_zalloc(o->evidence->arena, sizeof *x);
   x->set = set;
+  x->launcher = launcher;
   x->writer = page_writer_new(set, uri, web);
   x->stage = (struct stage){.web = web,
                             .observer = o,

@@ -7,8 +7,10 @@
 
 struct page_actions;
 
-// The result lives in the arena of the set's picture, and it must be closed before the set.
-struct page_actions *page_actions_new(struct plain_set *set, const struct uri *uri, struct web *web);
+// The result lives in the arena of the set's picture, and it must be closed before the set. `launcher` is the path
+// of the launcher's socket, or NULL, and it must outlive the result.
+struct page_actions *page_actions_new(struct plain_set *set, const struct uri *uri, struct web *web,
+                                      const char *launcher);
 // Ends the writer and a running demonstration. The faults of that demonstration end by their timers.
 void page_actions_close(struct operation *op, struct page_actions *x);
 // Does the periodic work. Call it several times a second.

@@ -1,14 +1,18 @@
 #include "deploy/cli/watch/page/page_server.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/clock.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/tools/observer/launcher_feed.h"
 #include "deploy/cli/watch/page/page_actions.h"
 
 enum {
   TICK_MS = 20,
+  LAUNCHER_MS = 200,       // between two requests for its records
   BEAT_MS = 500,           // The page takes a long silence for a lost connection.
   REOPEN_MS = 1000,        // between two searches for a member
   LINGER_MS = 5000,        // The observation outlasts the last page, which may be loading again.
@@ -25,7 +29,9 @@ struct page_server {
   bool closing;
   struct operation *observing, *beating; // NULL while they do not run
   struct page_actions *actions;          // NULL while no member has been found
-  const struct observer *observer;       // valid while `actions` is set
+  struct observer *observer;             // valid while `actions` is set
+  const char *launcher;                  // the path of its socket during an observation, or NULL
+  struct launcher_feed launcher_feed;
 };
 
 static bool has_page(const struct page_server *p) {
@@ -62,16 +68,22 @@ static bool is_always_live(void *ctx, const char *set) {
   return op_sleep(op, WEB_REQUESTS_POLL_MS, err);
 }
 
+[[nodiscard]] static bool launcher_round(struct operation *op, void *server, bool *more, struct error *err) {
+  struct page_server *p = server;
+  launcher_feed_poll(op, &p->launcher_feed, p->observer, p->launcher);
+  return op_sleep(op, LAUNCHER_MS, err);
+}
+
 // A member that does not answer can hold up the second branch.
 static void serve_page(struct operation *op, size_t branch, void *server) {
   struct error ignored;
   // The rounds fail only if the last page has closed or the operation is killed, which is how they end.
-  (void)op_in_batches(op, branch ? requests_round : tick_round, server, &ignored);
+  (void)op_in_batches(op, branch == 0 ? tick_round : branch == 1 ? requests_round : launcher_round, server, &ignored);
   op_end_siblings(op);
 }
 
 static void follow_set(struct operation *op, struct page_server *p, struct plain_set *set) {
-  struct page_actions *actions = page_actions_new(set, p->settings.uri, p->web);
+  struct page_actions *actions = page_actions_new(set, p->settings.uri, p->web, p->launcher);
   plain_set_forward_events(set, publish, p);
   plain_set_observer(set)->keyframe = &p->keyframe;
   plain_set_observer(set)->is_live = is_always_live;
@@ -79,29 +91,46 @@ static void follow_set(struct operation *op, struct page_server *p, struct plain
   plain_set_observer(set)->evidence->own_name = "the live view";
   p->actions = actions;
   p->observer = plain_set_observer(set);
-  op_parallel(op, 2, serve_page, p);
+  p->launcher_feed = (struct launcher_feed){0};
+  if (p->launcher) plain_set_skip_launcher(set);
+  p->observer->evidence->lacks_launcher = true;
+  op_parallel(op, p->launcher ? 3 : 2, serve_page, p);
   p->actions = NULL;
   page_actions_close(op, actions);
   plain_set_close(op, set);
   journal_end_recording(p->journal);
 }
 
-// Without a member, there is no observer that could publish claims.
-static void publish_outage(struct arena *a, const struct page_server *p, const char *text) {
-  bson_t *fields =
-      ARENA_BCON(a, "now", "[", "{", "id", "no member", "kind", "outage", "state", "holds", "at",
-                 BCON_INT64(clock_wall_ms()), "text", BCON_UTF8(text), "bad", BCON_BOOL(true), "values", "{", "set",
-                 BCON_UTF8(p->settings.set), "condition", "no majority", "}", "}", "]", "changes", "[", "]");
-  web_publish(p->web, "claims", fields);
+// Returns the set with the members that the launcher lists, or NULL if there is no launcher.
+static struct plain_set *open_launched(struct operation *op, const struct page_server *p, struct evidence *e) {
+  const bson_t *reply = p->launcher ? launcher_feed_ask(op, p->launcher, arena_bson(op->arena)) : NULL;
+  const char *hosts = "";
+  size_t n;
+  if (!reply) return NULL;
+  for (const bson_t **row = array_docs(op->arena, reply, "daemons", &n); *row; row++)
+    hosts = arena_printf(op->arena, "%s%s%s", hosts, *hosts ? "," : "", doc_str(*row, "0", ""));
+  return *hosts ? plain_set_open_known(op, p->settings.uri, p->settings.set, hosts, e) : NULL;
+}
+
+// Without a member, there is no observer that could publish claims. `reason` may be NULL.
+static void publish_outage(struct arena *a, const struct page_server *p, const char *reason) {
+  const bson_t *outage = claim_json(a, claims_derive_no_member(a, p->settings.set, reason, clock_wall_ms()));
+  web_publish(p->web, "claims", ARENA_BCON(a, "now", "[", BCON_DOCUMENT(outage), "]", "changes", "[", "]"));
 }
 
 static void observe(struct operation *op, void *server) {
   struct page_server *p = server;
+  // The path of a socket is limited to about 100 bytes, so the directory is named by its descriptor.
+  int folder = p->settings.launcher_folder ? open(p->settings.launcher_folder, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+  char socket_path[64];
+  bson_snprintf(socket_path, sizeof socket_path, "/proc/self/fd/%d/control.sock", folder);
+  p->launcher = folder >= 0 ? socket_path : NULL;
   for (bool reported = false; has_page(p) && !op->killed; arena_reset(op->arena)) {
     __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
     struct plain_set *set = NULL;
     struct error err = {0};
     bool searched = plain_set_open(op, p->settings.uri, false, evidence_new(a), &set, &err);
+    if (searched && !set) set = open_launched(op, p, evidence_new(a));
     if (set) {
       follow_set(op, p, set);
       continue;
@@ -110,10 +139,12 @@ static void observe(struct operation *op, void *server) {
                                 BCON_UTF8(searched ? "No member of a plain replica set responds." : err.message));
     if (!reported) web_publish(p->web, "acted", fields);
     reported = true;
-    publish_outage(a, p, searched ? arena_printf(a, "No member of %s can be reached.", p->settings.set) : err.message);
+    publish_outage(a, p, searched ? NULL : err.message);
     web_serve_requests(op, p->web, NULL);
     (void)op_sleep(op, REOPEN_MS, NULL);
   }
+  p->launcher = NULL;
+  if (folder >= 0) (void)close(folder);
   journal_end_recording(p->journal); // The next page must not begin with an old outage.
   p->observing = NULL;
   web_serve_requests(op, p->web, NULL);
@@ -136,7 +167,8 @@ static void page_opens(void *server, bson_t *hello) {
   p->pages++;
   if (!p->observing) p->observing = operation_start(p->settings.loop, "pageObserver", observe, p);
   if (!p->beating) p->beating = operation_start(p->settings.loop, "pageBeat", beat, p);
-  BCON_APPEND(hello, "set", BCON_UTF8(p->settings.set), "launcher", BCON_BOOL(p->settings.has_launcher));
+  BCON_APPEND(hello, "set", BCON_UTF8(p->settings.set), "launcher", BCON_BOOL(p->settings.has_launcher),
+              "reachesLauncher", BCON_BOOL(p->settings.launcher_folder != NULL));
   page_actions_append(hello, p->settings.has_launcher);
 }
 

@@ -13,6 +13,8 @@ struct page_settings {
   const struct uri *uri; // If it has a user or uses TLS, the page is closed.
   const char *set;       // the name of the replica set
   bool has_launcher;
+  // The data directory of that launcher, or NULL if only the members can pass on its records and run its commands.
+  const char *launcher_folder;
   bool forwarded; // connections need not use loopback addresses
 };
 

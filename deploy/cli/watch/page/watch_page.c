@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/watch/page/listener.h"
 #include "deploy/cli/watch/page/page_server.h"
 
@@ -40,11 +41,15 @@ bool watch_page_open(struct loop *l, const struct command_line *line, const stru
       &(struct listener_settings){.loop = l, .port = port, .everywhere = forwarded, .ctx = own, .on_accept = on_accept},
       err);
   if (!own->listener) return false;
-  own->server = page_server_new(&(struct page_settings){.loop = l,
-                                                        .uri = &f->uri,
-                                                        .set = plain_set_name(f->plain),
-                                                        .has_launcher = map_count(f->evidence->launcher_rows) > 0,
-                                                        .forwarded = forwarded});
+  struct error ignored;
+  const char *folder = f->reads_launcher ? running_cluster(&ignored) : NULL;
+  own->server =
+      page_server_new(&(struct page_settings){.loop = l,
+                                              .uri = &f->uri,
+                                              .set = plain_set_name(f->plain),
+                                              .has_launcher = map_count(f->evidence->launcher_rows) > 0,
+                                              .launcher_folder = folder ? arena_strdup(f->arena, folder) : NULL,
+                                              .forwarded = forwarded});
   announce(f->arena, own, out);
   *page = own;
   return true;
