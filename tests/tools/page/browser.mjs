@@ -15,14 +15,19 @@ function findChromium() {
   return candidates.find(fs.existsSync) ?? assert.fail(`Cannot find ${names[0]}. Install it, or set CHROMIUM to the path of a browser.`);
 }
 
-export const browser = await chromium.launch({ executablePath: findChromium(), args: ['--no-sandbox', '--disable-gpu'] });
+// The files of `make test-slow` share the processors with other tests, and nobody looks at their pictures unless they fail.
+const isLean = process.argv[1].endsWith('.test.mjs');
+/** Every message between two processes waits for a processor, and each new renderer must start first. */
+const leanOptions = ['--in-process-gpu', '--disable-site-isolation-trials', '--renderer-process-limit=1'];
+
+export const browser = await chromium.launch({ executablePath: findChromium(), args: ['--no-sandbox', '--disable-gpu', ...isLean ? leanOptions : []] });
 export const wrong = [], unanswered = [];
 
-/** Opens a tab in a new profile. It draws ten frames a second, because the tests share the processors with the daemons. */
+/** Opens a tab in a new profile. It draws few frames a second, because the tests share the processors with the daemons. */
 export async function newTab() {
-  const tab = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  const tab = await browser.newPage({ viewport: { width: 1440, height: 900 }, deviceScaleFactor: isLean ? 0.5 : 1 });
   tab.setDefaultTimeout(PATIENCE_MS);
-  await tab.addInitScript(() => { globalThis.requestAnimationFrame = draw => setTimeout(() => draw(performance.now()), 100); });
+  await tab.addInitScript(ms => { globalThis.requestAnimationFrame = draw => setTimeout(() => draw(performance.now()), ms); }, isLean ? 250 : 100);
   tab.on('requestfailed', r => unanswered.push(`${r.url()}: ${r.failure().errorText}`));
   tab.on('pageerror', e => wrong.push(e.stack));
   // The server answers GET /requests with 503 until it knows the daemons, and with 403 to the token of its former process.
@@ -43,13 +48,31 @@ export async function press(name) {
   if (await list.count()) await list.locator('summary').click({ timeout: patience });
   await button.click({ timeout: patience });
 }
+/** Runs in the browser. It returns an element's text as soon as that matches, or else after a second. */
+async function awaitText([selector, wanted]) {
+  const read = () => document.querySelector(selector)?.textContent, matches = text => (typeof wanted === 'string' ? text?.includes(wanted) : wanted.test(text ?? ''));
+  for (let i = 0; i < 20 && !matches(read()); i++) await new Promise(resolve => { setTimeout(resolve, 50); });
+  return { text: read(), matches: matches(read()) };
+}
+
 /** Waits until an element contains a text or matches a pattern. The page may load again meanwhile. */
 export function says(selector, text, tab = page) {
   let found;
   return until(async () => {
-    found = await tab.evaluate(where => document.querySelector(where)?.textContent, selector).catch(() => undefined);
-    return text instanceof RegExp ? text.test(found ?? '') : found?.includes(text);
-  }, { toString: () => `${text} in ${selector}, which has "${found}" at ${tab.url()} ${wrong}` });
+    found = await tab.evaluate(awaitText, [selector, text]).catch(() => undefined);
+    return found?.matches;
+  }, { toString: () => `${text} in ${selector}, which has "${found?.text}" at ${tab.url()} ${wrong}` });
+}
+
+/** Clicks a button until `hasWorked`. A page refuses its actions while an overloaded router sends nothing, and a user then clicks again. */
+export async function insist(name, hasWorked, tab = page) {
+  const button = tab.getByRole('button', { name, exact: true });
+  await button.click();
+  await until(async () => {
+    if (await hasWorked()) return true;
+    if ((await tab.locator('#notice').textContent()).includes('does not respond')) await button.evaluateAll(all => all[0]?.click());
+    return false;
+  }, `the effect of ${name}`);
 }
 export const happened = text => says('#news', text);
 /** Seconds after its sentence at which a moment is worth its picture. */

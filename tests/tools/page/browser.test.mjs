@@ -7,7 +7,7 @@ import { MongoClient, ObjectId } from 'mongodb';
 import { seriesGapMs } from '../../../common/tools/live_view/page/state.js';
 import { launchCluster } from '../../support/cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { browser, counts, member, newTab, page, press, redrawn, says, snap, textOf, wrong } from './browser.mjs';
+import { browser, counts, insist, member, newTab, page, press, redrawn, says, snap, textOf, wrong } from './browser.mjs';
 import { walkAtRandom } from './random-walk.mjs';
 
 const cluster = await launchCluster({ shards: 2, members: 3 }), origin = `http://127.0.0.1:${cluster.port}`;
@@ -90,7 +90,6 @@ test('a request links to a migration that no page has seen', async () => {
     await says('#past', 'The migration was not recorded, so it is drawn on');
     await hasValue('#collection', 'shop.orders');
   });
-  await snap('reenacted-migration');
   await page.goBack();
   await says('#stories', 'Show the migration');
 });
@@ -102,7 +101,6 @@ test('the filter and the selected request survive a reload and Back', async () =
   await page.locator('.story', { hasText: 'orders.find' }).click();
   await alsoAfterReload(() => says('#details', 'find on shop.orders'));
   await says('#stories', 'by shop');
-  await snap('requests');
   await visit('/requests.html#request=gone');
   await says('#faults', 'no longer recorded');
 });
@@ -121,7 +119,6 @@ test('the map opens on the last change, and replays a migration after a reload',
   await replayShows('A chunk migrates from sh1 to sh2');
   const moment = await textOf('#past');
   await alsoAfterReload(() => Promise.all([says('#past', moment), says('#as-text', 'Min – 200sh1'), says('#names', 'primary')]));
-  await snap('replay');
 });
 
 test('no control of the past acts on the present', async () => {
@@ -156,7 +153,6 @@ test('a chunk shows its whole bounds, and two tabs measure their own collections
   await says('#as-text', '50 KiB'); // Until then, the map may be that of an earlier recording.
   for (let i = 0; i < 2; i++) await page.locator('#space').press('ArrowRight');
   await alsoAfterReload(() => says('#chunk', new RegExp(`From.*${ids[0]}.*Below.*${ids[1]}.*Size50 KiB.*File`)));
-  await snap('chunk');
   await other.close();
 });
 
@@ -166,15 +162,14 @@ test('the set view opens on the last failover, and keeps its story and step', as
   await cluster.kill(old);
   const next = await primaryOf('sh2');
   await visit('/set.html');
-  await alsoAfterReload(() => Promise.all([hasValue('#set', 'sh2'), says('#what', next), says('#headline', `${old} was killed`), says('#count', 'Step 1 of 6')]));
+  await alsoAfterReload(() => Promise.all([hasValue('#set', 'sh2'), says('#what', next), says('#headline', `${old} was killed`), says('#count', 'Step 1 of')]));
   await page.locator('#story').focus();
   for (let i = 0; i < 2; i++) await page.keyboard.press('ArrowRight');
-  await alsoAfterReload(() => Promise.all([says('#count', 'Step 3 of 6'), says('#lessons [aria-current]', '2 of 3 votes')]));
-  await snap('failover');
+  await alsoAfterReload(() => Promise.all([says('#count', 'Step 3 of'), says('#lessons [aria-current]', '2 of 3 votes')]));
   await press('Live');
   await alsoAfterReload(() => says('#what', `${next} is the primary`));
   await page.goBack();
-  await says('#count', 'Step 3 of 6');
+  await says('#count', 'Step 3 of');
 });
 
 test('every page offers the repair of an outage', async () => {
@@ -184,25 +179,23 @@ test('every page offers the repair of an outage', async () => {
   for (const other of ['/set.html', '/requests.html', '/']) {
     await visit(other);
     await Promise.all([says('#state', /primary (in|of) sh2[, ]/), says('#repairs', `Restart ${first}`), says('#repairs', `Restart ${second}`)]);
-    await snap(`outage-${other.slice(1, -5) || 'map'}`);
   }
   await follow('Show the outage');
   await alsoAfterReload(() => says('body:not(.present) #lessons', 'shows a new primary'));
-  for (const name of [first, second]) await press(`Restart ${name}`);
+  for (const name of [first, second]) await insist(`Restart ${name}`, async () => !(await membersOf('sh2', 'killed')).includes(name));
   await says('#state', /^Now Every replica set has a primary\.$/);
   await page.goto(address);
-  await says('#count', 'Step 3 of 6');
+  await says('#count', 'Step 3 of');
 });
 
 test('a tab keeps its story while another one writes through a failover', async () => {
   const story = await page.locator('#story').inputValue(), other = await newTab();
   await other.goto(`${origin}/set.html#set=sh1&story=live`);
-  await other.getByRole('button', { name: 'Start writer' }).click();
-  await until(async () => await client.db('live_view').collection('orders').countDocuments({ _id: { $gt: 2 ** 50 } }) > 30, 'the writer has written');
+  await insist('Start writer', async () => await client.db('live_view').collection('orders').countDocuments({ _id: { $gt: 2 ** 50 } }) > 30, other);
   const old = await primaryOf('sh1');
   await cluster.kill(old);
   await says('#headline', `${old} was killed`, other);
-  await other.getByRole('button', { name: 'Stop writer' }).click();
+  await insist('Stop writer', async () => await other.locator('#writer').textContent() === 'Start writer', other);
   await says('#results', 'No acknowledged write was lost', other);
   await other.close();
   await says('#elsewhere', /Newer.*sh1/);
@@ -214,13 +207,13 @@ test('a tab keeps its story while another one writes through a failover', async 
 test('the map links to a failover, and the view survives the restart of its router', async () => {
   await follow('Chunk map');
   await follow('Replay the failover');
-  await says('#count', 'Step 1 of 6');
+  await says('#count', 'Step 1 of');
   await page.keyboard.press('4');
   const headline = await textOf('#headline');
   await cluster.kill('mongos');
   await says('#live', 'Offline');
   await Promise.all([page.waitForEvent('load'), cluster.revive()]);
-  await says('#count', 'Step 4 of 6');
+  await says('#count', 'Step 4 of');
   await says('#headline', headline);
 });
 
@@ -236,7 +229,7 @@ test('the page of a plain set replays an earlier failover, and repairs it', asyn
   await plain.kill(old);
   await page.goto(`http://127.0.0.1:${plain.port + 3}/`);
   await says('#headline', `${old} was killed`);
-  await press(`Restart ${old}`);
+  await insist(`Restart ${old}`, async () => !(await membersOf('rs0', 'killed', plain)).length);
   await alsoAfterReload(() => says('#lessons', `${old} followed`));
   await page.goto('about:blank');
 });

@@ -1,7 +1,6 @@
 // The chunk map's use of the claims, and its own sentences, for scripted events. They need no browser and no cluster.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sentenceOf } from '../../../common/tools/live_view/page/claims.js';
 import { entriesOf } from '../../../common/tools/live_view/page/members.js';
 import { repairsOf } from '../../../common/tools/live_view/page/repairs.js';
 import { History, migratingElsewhere } from '../../../common/tools/live_view/page/state.js';
@@ -101,8 +100,4 @@ test('a collection was sharded only if the command has ended', () => {
   const row = what => ({ type: 'change', what, ns: 'shop.orders', details: { shardKey: { k: 1 } } });
   assert.doesNotMatch(pageAfter(row('shardCollection.start')).news, /was sharded/);
   assert.match(pageAfter(row('shardCollection.start'), row('shardCollection.end')).news, /was sharded/);
-});
-
-test('a headline omits the sentence that introduces a remedy', () => {
-  assert.deepEqual(sentenceOf({ text: 'The drain cannot finish. Balancing is off. Enable it:' }), ['The drain cannot finish', 'Balancing is off.']);
 });

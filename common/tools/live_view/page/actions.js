@@ -4,8 +4,11 @@ import { $, button, withCommands } from './dom.js';
 import { order, serverTime } from './stream.js';
 /** @import { Event } from './state.js' */
 
-/** While `replaying` is true, the page shows the past, and it refuses every action. */
-export const guard = { replaying: false };
+/**
+ * While `replaying` is true, the page shows the past, and it refuses every action. `demonstrating` is true from this
+ * page's request for a demonstration to its end, which covers the moment before the buttons are disabled.
+ */
+export const guard = { replaying: false, demonstrating: false };
 
 /**
  * Shows a message until the user dismisses it or acts again. Commands are in backquotes.
@@ -32,12 +35,16 @@ export async function act(request, remark = null) {
     showNotice('The page shows the past. Click “Back to live” to change the cluster.');
     return false;
   }
+  const isDemo = request.do === 'demo';
+  if (isDemo && guard.demonstrating) return false;
+  guard.demonstrating ||= isDemo;
   // The event of a failure can overtake the reply, so nothing may replace a message after the request.
   showNotice(remark);
-  const key = request.do === 'demo' ? 'demoAt' : 'actionAt';
+  const key = isDemo ? 'demoAt' : 'actionAt';
   sessionStorage.setItem(key, String(serverTime()));
   const refusal = await order(request);
   if (!refusal) return true;
+  if (isDemo) guard.demonstrating = false;
   sessionStorage.removeItem(key);
   showNotice(refusal);
   return false;
@@ -45,6 +52,7 @@ export async function act(request, remark = null) {
 
 /** Shows the failures of this tab's actions. It must receive every event. @param {Event} e */
 export function reportResult(e) {
+  if (e.type === 'recording_ended' || (e.type === 'demo' && e.state !== 'begins')) guard.demonstrating = false;
   if (e.type === 'demo' && e.state !== 'begins' && isOwnDemo(e)) {
     sessionStorage.removeItem('demoAt');
     if (e.error) showNotice(e.error);

@@ -36,12 +36,14 @@ import { count, daemonsOf, duration, liveSetUrl, membersOf, primaryOf, rangeText
 /** @import { Picture } from './map.js' */
 /** @import { Procedure } from './procedures.js' */
 /** @import { Daemon } from './daemons.js' */
-/** @import { Collection, Event, Moment, Request } from './state.js' */
+/** @import { Collection, Event, Moment, News, Request } from './state.js' */
 
-const panelMs = 250, mapLoadMs = 700, mostFaults = 6;
+const panelMs = 250, mapLoadMs = 700, mostFaults = 6, leastDrag = 5;
 const history = new History(), time = new Playback(history), choice = new CollectionChoice(history);
 const space = new Space($('space')), line = new TimeLine($('line')), progress = new DemoProgress($('demos')), statusBar = new StatusBar();
-const eventList = new EventList(n => time.replay(n, n.ns && history.moment(Infinity).collections?.includes(n.ns) ? n.ns : ns));
+/** The list of events and the time line both open an event in this way. @param {News} n */
+const openEvent = n => time.replay(n, n.ns && history.moment(Infinity).collections?.includes(n.ns) ? n.ns : ns);
+const eventList = new EventList(openEvent);
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 let ns = '', panelDrawnAt = 0, restsUntil = 0, postponedDemo = takePostponedDemo();
 /** The operation whose route the user has selected. @type {Request | null} */
@@ -99,7 +101,7 @@ function showBar(c) {
     fact.append(...explained(text));
     return fact;
   }));
-  $('facts').title = facts.join(', '); // a narrow window cuts them off
+  $('facts').title = facts.join(', '); // a narrow window cuts a long shard key off
   $('diagram').hidden = !c;
   say($('diagram'), $('keys').hidden ? 'Chunk map' : 'Overview');
   const { balancer } = history.moment(Infinity);
@@ -321,6 +323,7 @@ function unfold(open) {
 }
 /** @param {string} name */
 function startDemo(name) {
+  if (guard.demonstrating) return undefined;
   beginAction();
   eventList.since = serverTime();
   amend({ tab: null, event: null });
@@ -379,10 +382,22 @@ $('writer').onclick = () => act({ do: 'writer', on: !history.moment(Infinity).wr
 $('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity).balancer });
 $('collection').onchange = () => choice.select(/** @type {HTMLSelectElement} */ ($('collection')).value);
 for (const [id, type] of [['writer', 'click'], ['balancer', 'click'], ['collection', 'change']]) $(id).addEventListener(type, () => beginAction());
-$('line').onpointerdown = $('line').onpointermove = e => {
-  const presses = e.type === 'pointerdown', linked = presses && line.failoverAt(e.offsetX, e.offsetY);
-  if (linked && linked.story) location.assign(storyUrl(linked.story));
-  else if (e.buttons) time.seek(line.at(e.offsetX), presses ? 1 : time.speed);
+/** The place at which the user has pressed on an event's mark. A slight movement from there is no drag. @type {number | null} */
+let pressedMark = null;
+$('line').onpointerdown = e => {
+  const hit = line.eventAt(e);
+  pressedMark = hit ? e.offsetX : null;
+  if (!hit) time.seek(line.at(e.offsetX), 1);
+  else if (hit.isLabel && hit.line.story) location.assign(storyUrl(hit.line.story));
+  else openEvent(hit.line);
+};
+$('line').onpointermove = e => {
+  const hit = e.buttons ? undefined : line.eventAt(e);
+  $('line').title = hit?.line.text ?? '';
+  $('line').style.cursor = hit ? 'pointer' : '';
+  if (!e.buttons || (pressedMark !== null && Math.abs(e.offsetX - pressedMark) < leastDrag)) return;
+  pressedMark = null;
+  time.seek(line.at(e.offsetX), time.speed);
 };
 $('space').addEventListener('wheel', e => {
   if (!e.ctrlKey && (Math.abs(e.deltaY) < Math.abs(e.deltaX) || $('map').scrollHeight > $('map').clientHeight)) return;

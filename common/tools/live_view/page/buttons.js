@@ -2,6 +2,7 @@
 import { act, reportResult } from './actions.js';
 import { DemoProgress, closeDemoLists, demoButtons, isSetDemo, plainSetButtons, postponeDemo } from './demos.js';
 import { $, button, say } from './dom.js';
+import { connection } from './stream.js';
 /** @import { Event } from './state.js' */
 
 /** Fills the elements `demos` and `writer`, and returns the function that must receive every event. @param {() => string} selectedSet */
@@ -37,6 +38,8 @@ export function setViewButtons(selectedSet) {
     reportResult(e);
     progress.add(e);
     for (const b of $('demos').querySelectorAll('button:not(#more)')) b.toggleAttribute('disabled', !!progress.begun);
+    // The writer's state is known only after the last of the older events.
+    $('writer').toggleAttribute('disabled', connection.backlog > 1);
     say($('writer'), writes ? 'Stop writer' : 'Start writer');
   };
 }

@@ -8,7 +8,8 @@
  * @property {number} [earliest]
  * @property {string} [text]
  * @property {string} [detail]
- * @property {string} [remedy]
+ * @property {string} [remedy] It can introduce the commands.
+ * @property {string} [past] Only a fault that can explain a failover or an outage has this sentence for a replay.
  * @property {string[]} [commands]
  * @property {boolean} bad
  * @property {string} [step] of the replay
@@ -25,7 +26,6 @@ export const joined = (...texts) => texts.filter(Boolean).join(' ');
  */
 export function sentenceOf({ text = '', detail }) {
   const [first, ...others] = text.split(/(?<=\.) (?=\S)/);
-  if (others.at(-1)?.endsWith(':')) others.pop(); // It introduces commands, which the bar of repairs shows.
   // The text contains names that clients have chosen, and the pages present a part in backquotes as a command.
   return [first.replace(/\.$/, ''), joined(...others, detail).replaceAll('`', "'")];
 }

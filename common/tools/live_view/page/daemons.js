@@ -23,7 +23,7 @@
  * @property {Router[]} routers
  * @property {Record<string, string>} launched The launcher's name for each host that it controls.
  * @property {Claim[]} claims They hold, and the gravest comes first.
- * @property {string} [summary] It is present if every set is known to have a primary.
+ * @property {string} [summary] The text of the claim that every set has a primary, while that holds.
  * @property {boolean} surveyed True once the observer has judged every daemon.
  */
 

@@ -73,7 +73,8 @@ export function closeDemoLists(clicked) {
 /** @param {string} title @param {Record<string, string>} demos @param {string} kind @param {(name: string) => void} start */
 function group(title, demos, kind, start) {
   const div = Object.assign(element('div', '', kind), { role: 'group', ariaLabel: title });
-  div.append(...Object.entries(demos).map(([name, text]) => button(text, () => start(name))));
+  // A short demonstration can end between the clicks of a double click.
+  div.append(...Object.entries(demos).map(([name, text]) => button(text, e => { if (e.detail < 2) start(name); })));
   return div;
 }
 

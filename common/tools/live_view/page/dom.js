@@ -11,7 +11,7 @@ export function element(name, text = '', kind = '') {
   return e;
 }
 
-/** @param {string} text @param {() => void} run @param {string} [kind] @param {boolean} [disabled] */
+/** @param {string} text @param {(e: MouseEvent) => void} run @param {string} [kind] @param {boolean} [disabled] */
 export function button(text, run, kind = '', disabled = false) {
   const b = /** @type {HTMLButtonElement} */ (element('button', text, kind));
   b.dataset.focus = text;

@@ -1,7 +1,7 @@
 // The time that the chunk map shows. The address selects it with `event` or `at`, and `speed` is 1 unless it says
 // otherwise.
 import { amend, chosen, navigate } from './address.js';
-import { reenact } from './reenactment.js';
+import { needsReenactment, reenact } from './reenactment.js';
 import { connection, serverTime } from './stream.js';
 import { clockText } from './words.js';
 /** @import { Reenactment } from './reenactment.js' */
@@ -12,11 +12,22 @@ export const behindMs = 300;
 /** A replay begins this long before its event. A migration that was held begins `heldMs` before its commit. */
 const leadMs = 500;
 const heldMs = 3000;
+/** A replay skips no more than this if the page has not drawn for a while, as in a hidden tab. */
+const longestFrameMs = 1000;
 
 /** Returns the time at which the replay of an event begins. @param {News} line */
-function startOf({ at, move, map }) {
+function startOf(line) {
+  const { at, move, map } = line;
+  if (needsReenactment(line)) return at - leadMs;
   if (move?.lasting) return Math.max(move.begins, (move.commits ?? at) - heldMs);
   return (move?.begins ?? Math.max(at, map?.at ?? 0)) - leadMs;
+}
+
+/** Returns the time that the replay had reached if the page has just been reloaded, and otherwise undefined. */
+function timeBeforeReload() {
+  const [load] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
+  const left = JSON.parse(sessionStorage.getItem('replay') ?? 'null');
+  return load?.type === 'reload' && left?.address === location.hash ? Number(left.at) : undefined;
 }
 
 export class Playback {
@@ -27,24 +38,35 @@ export class Playback {
   present = 0;
   /** The event that is being replayed. @type {News | undefined} */
   event;
-  /** It replaces the history if the router has not recorded the event's migration. @type {Reenactment | undefined} */
+  /** It replaces the history if that cannot show the event's migration. @type {Reenactment | undefined} */
   reenactment;
-  #lastFrame = 0;
+  /** @type {number | undefined} */
+  #lastFrame;
+  #reenacts = false;
+  #resumesAt = timeBeforeReload();
   /** The choices that are in effect. */
   #applied = '';
 
   /** @param {History} history */
   constructor(history) {
     this.history = history;
+    // A browser limits the changes of the address, so it cannot follow a running replay.
+    addEventListener('pagehide', () => {
+      const at = this.#resumesAt ?? (this.live ? undefined : this.at);
+      sessionStorage.setItem('replay', JSON.stringify(at === undefined ? null : { address: location.hash, at }));
+    });
   }
 
   /** Moves the time on, or jumps to the time in the address if that has changed. @param {number} now of the frame */
   advance(now) {
     this.present = serverTime() - behindMs;
-    if (!this.live) this.at += (now - this.#lastFrame) * this.speed;
+    const awaitsTable = this.#reenacts && !this.reenactment;
+    if (!this.live && !awaitsTable) this.at += Math.min(now - (this.#lastFrame ?? now), longestFrameMs) * this.speed;
     this.#lastFrame = now;
     this.readAddress();
-    if (this.event?.migration && !this.event.move) this.reenactment ??= reenact(this.history, this.event);
+    if (!this.live) this.at = this.#resumesAt ?? this.at;
+    this.#resumesAt = undefined;
+    if (this.event && this.#reenacts) this.reenactment ??= reenact(this.history, this.event);
     if (this.reenactment) this.at = Math.min(this.at, this.reenactment.ends);
     else if (!this.live) this.at = Math.min(this.at, this.present);
     else if (!connection.lostSince) this.at = this.present;
@@ -57,6 +79,7 @@ export class Playback {
     if (choices === this.#applied) return;
     this.#applied = choices;
     this.reenactment = undefined;
+    this.#reenacts = !!this.event && needsReenactment(this.event);
     this.live = !at;
     this.at = at ?? this.at;
     this.speed = at && chosen('speed') ? Math.max(0, Math.min(1, Number(chosen('speed')) || 0)) : 1;
@@ -87,9 +110,10 @@ export class Playback {
   remark(loaded) {
     if (this.live)
       return chosen('event') && loaded ? 'The linked event is no longer recorded, so the page shows the present.' : '';
-    const drawnOn =
-      this.reenactment &&
-      `The migration was not recorded, so it is drawn on the chunks of ${clockText(this.reenactment.chunksAt)}. `;
-    return `${drawnOn ?? `The page shows ${clockText(this.at)}. `}Click “Back to live” to use the controls.`;
+    const { reenactment, event } = this;
+    const subject = reenactment?.chunksAt
+      ? `The migration was not recorded, so it is drawn on the chunks of ${clockText(reenactment.chunksAt)}.`
+      : `The page shows ${reenactment && event ? `only the migration of ${clockText(event.at)}` : clockText(this.at)}.`;
+    return `${subject} Click “Back to live” to use the controls.`;
   }
 }

@@ -1,11 +1,17 @@
-// Replays a migration of which only its row in config.changelog is known, because no page showed its collection then.
+// Replays one migration at the pace of a lesson, if no page showed its collection then or if the map has hurried it.
 import { rangeAt } from './ranges.js';
 import { History, stepTimes } from './state.js';
 /** @import { Collection, Key, News } from './state.js' */
 /**
- * @typedef {{history: History, ends: number, chunksAt: number}} Reenactment `chunksAt` is the time of its routing
- *   table.
+ * @typedef {{history: History, ends: number, chunksAt?: number}} Reenactment `chunksAt` is the time of its routing
+ *   table if the migration was not recorded.
  */
+
+const fullMs = stepTimes.reduce((sum, ms) => sum + ms);
+
+/** Returns true if the history has no animation of an event's migration that a user could follow. @param {News} line */
+export const needsReenactment = ({ migration, move }) =>
+  !!migration && (!move || (!move.lasting && move.ends - move.begins < fullMs - 1));
 
 /**
  * Returns a collection in which one range belongs to `shard`. It omits the figures that a migration changes.
@@ -22,24 +28,39 @@ function withOwner(c, min, max, shard) {
 }
 
 /**
- * Returns a history with only the migration of an event, on the first routing table that was recorded afterwards.
- * Returns undefined if there is no such table, or if the collection has been dropped or has a new shard key.
- * @param {History} history @param {News} line @returns {Reenactment | undefined}
+ * Returns the first routing table that was recorded after a migration. Returns undefined if there is none, or if the
+ * collection has been dropped or has a new shard key.
+ * @param {History} history @param {string} ns @param {number} at
  */
-export function reenact(history, { migration, at }) {
-  if (!migration) return undefined;
-  const { ns, min, max, from, to } = migration;
+function tableAfter(history, ns, at) {
   const later = history.maps.find(entry => entry.at >= at && entry.maps[ns]);
   if (!later || history.lines.values().some(n => n.ns === ns && n.replacesChunks && n.at > at && n.at < later.at))
     return undefined;
-  const ends = at + stepTimes.reduce((sum, ms) => sum + ms);
+  return later;
+}
+
+/**
+ * Returns a history with only the migration of an event, or undefined if no routing table is known on which to draw it.
+ * @param {History} history @param {News} line @returns {Reenactment | undefined}
+ */
+export function reenact(history, { migration, move, at }) {
+  if (!migration) return undefined;
+  const { ns, min, max, from, to } = migration;
+  const recorded = move && history.collection(move.commits ?? move.begins, ns);
+  const later = recorded ? undefined : tableAfter(history, ns, at);
+  const table = recorded ?? later?.maps[ns];
+  if (!table) return undefined;
+  const ends = at + fullMs;
   const commits = ends - stepTimes[5];
+  const { members, routers, launched, surveyed } = history.moment(at);
   const replay = new History();
-  replay.moments = [{ at: 0, moment: history.withoutStates() }];
+  replay.moments = [
+    { at: 0, moment: { ...history.withoutStates(), ...(surveyed && { members, routers, launched, surveyed }) } },
+  ];
   replay.maps = [
-    { at: 0, maps: { [ns]: withOwner(later.maps[ns], min, max, from) } },
-    { at: commits, maps: { [ns]: withOwner(later.maps[ns], min, max, to) } },
+    { at: 0, maps: { [ns]: withOwner(table, min, max, from) } },
+    { at: commits, maps: { [ns]: withOwner(table, min, max, to) } },
   ];
   replay.moves = [{ ...migration, begins: at, commits, ends, pace: 1 }];
-  return { history: replay, ends, chunksAt: later.at };
+  return { history: replay, ends, chunksAt: later?.at };
 }

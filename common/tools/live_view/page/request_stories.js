@@ -1,18 +1,19 @@
 // Turns the reply of GET /requests into the stories of the page "Your requests". deploy/npm/formats.d.ts declares its fields.
-import { count, duration, listText, liveSetUrl, many, setText } from './words.js';
+import { clockText, count, duration, listText, liveSetUrl, many, rangeText, setText } from './words.js';
 
 /**
  * @typedef {Record<string, any> & {for: string, start: number, ms: number}} RequestStep
  * @typedef {Record<string, any> & {id: string, start: number, ms: number, steps: RequestStep[]}} RequestRecord
  * @typedef {{sources: Record<string, any>[], requests: RequestRecord[], ownRequests?: RequestRecord[]}} RequestList
- * @typedef {{title: string, key?: string, link?: [text: string, url: string]}} Origin What has caused a request's trouble. Without a `key`, the title identifies it.
+ * @typedef {{title: string, key?: string, link?: [text: string, url: string], choices?: [text: string, url: string][]}} Origin What has caused a request's trouble.
+ *   Without a `key`, the title identifies it. `choices` are the links to the migrations that may have moved its key.
  * @typedef {{origin: Origin, rows: RequestRecord[][], from: number, running: boolean}} Group A row has the records of one story, with the longest first.
  * @typedef {[kind: string, label: string][]} Line
  * @typedef {{weight: number, branches: {share: number, steps: Line[][]}[]}} Phase Calls that overlap in time, with a branch for each set. A step has one or two lines.
  */
 
 /** After a pause of `pauseMs`, the same cause gets a new heading. */
-const pauseMs = 10000, mostBranches = 4, mostInnerWaits = 3;
+const pauseMs = 10000, mostBranches = 4, mostInnerWaits = 3, mostChoices = 4;
 
 /** The label of each kind of wait. @type {Record<string, string>} */
 const waits = {
@@ -45,17 +46,21 @@ const isStale = step => /^Stale/.test(step.errorName);
 
 /**
  * Returns the heading of a request, with a link to the picture of its trouble.
- * @param {RequestRecord} r @param {{failover?: Origin, migration?: string, set?: string}} known from the cluster's events.
- *   `migration` is the id of a row of config.changelog, and `set` is the name of a plain set. @returns {Origin}
+ * @param {RequestRecord} r @param {{failover?: Origin, migrations?: Record<string, any>[], set?: string, troubled?: string[]}} known from the cluster's events.
+ *   `migrations` are rows of config.changelog, `set` is the name of a plain set, and `troubled` has the sets with a present fault. @returns {Origin}
  */
-export function originOf(r, { failover, migration, set: plainSet }) {
-  const { cause } = r, failed = r.steps.find(s => s.error), set = cause?.set ?? failed?.set ?? plainSet;
+export function originOf(r, { failover, migrations = [], set: plainSet, troubled = [] }) {
+  const { cause } = r, failed = r.steps.find(s => s.error), set = cause?.set ?? failed?.set ?? plainSet, title = r.heading.replace(/\.$/, '');
   if (failover && !r.running) return failover;
+  if (!cause && !(failed && (isStale(failed) || failed.errorName !== r.error))) return { title };
   const isAboutChunks = !plainSet && (['criticalSection', 'hold'].includes(cause?.for) || (!cause && failed && isStale(failed))), ns = r.ns?.includes('.') && r.ns;
-  /** @type {Origin['link']} */
-  const link = isAboutChunks && ns ? [migration ? 'Show the migration' : 'Show the chunks', `/#${new URLSearchParams({ ns, ...migration && { event: migration } })}`]
-    : failover?.link ?? (set && (cause || !r.code || !plainSet) && !isOnlyMarked(r) ? [`Show ${setText(set)}`, liveSetUrl(set)] : undefined);
-  return { title: r.heading.replace(/\.$/, ''), link: cause || (failed && (isStale(failed) || failed.errorName !== r.error)) ? link : undefined };
+  // The live logs of a set would not show a fault that has ended.
+  const showsSet = set && (r.running || troubled.includes(set)) && (cause || !r.code || !plainSet) && !isOnlyMarked(r);
+  if (!isAboutChunks || !ns) return { title, link: failover?.link ?? (showsSet ? [`Show ${setText(set)}`, liveSetUrl(set)] : undefined) };
+  const urlOf = (/** @type {Record<string, any> | undefined} */ m) => `/#${new URLSearchParams({ ns, ...m && { event: m.id } })}`;
+  if (migrations.length === 1) return { title, link: ['Show the migration', urlOf(migrations[0])] };
+  if (!migrations.length || migrations.length > mostChoices) return { title, link: ['Show the chunks', urlOf(undefined)] };
+  return { title, choices: migrations.map(m => [`Migration of ${rangeText(m.min, m.max)}`, urlOf(m)]) };
 }
 
 /** Returns the stories under their causes, with the present first. @param {RequestRecord[]} requests @param {(r: RequestRecord) => Origin} explain @returns {Group[]} */
@@ -63,7 +68,7 @@ export function groupsOf(requests, explain) {
   /** @type {(Group & {to: number})[]} */
   const groups = [];
   for (const r of requests.toSorted((a, b) => a.start - b.start)) {
-    const origin = explain(r), running = !!r.running, isSame = (/** @type {Origin} */ o) => (o.key ?? o.title) === (origin.key ?? origin.title) && o.link?.[1] === origin.link?.[1];
+    const origin = explain(r), running = !!r.running, isSame = (/** @type {Origin} */ o) => (o.key ?? o.title) === (origin.key ?? origin.title) && String(o.link ?? o.choices) === String(origin.link ?? origin.choices);
     let group = groups.findLast(g => g.running === running && isSame(g.origin) && (origin.key || r.start < g.to + pauseMs));
     if (!group) groups.push(group = { origin, running, rows: [], from: r.start, to: 0 });
     group.to = Math.max(group.to, endOf(r));
@@ -75,17 +80,22 @@ export function groupsOf(requests, explain) {
   return groups.sort((a, b) => Number(b.running) - Number(a.running) || b.from - a.from);
 }
 
-/** @param {Group[]} groups @param {boolean} [lacksSources] @returns {[string, string]} */
-export function headlineOf(groups, lacksSources) {
+/** @param {Group[]} groups @param {RequestList['sources']} [sources] @param {string | null} [app] the filter, which is '' for the clients without a name @returns {[string, string]} */
+export function headlineOf(groups, sources = [], app = null) {
+  const lacksSources = sources.some(s => !s.reached), lacksPast = lacksSources || sources.some(s => s.evicted), lacksRunning = lacksSources || sources.some(s => s.unlisted);
   const all = groups.flatMap(g => g.rows.flat()), running = all.filter(r => r.running), past = all.filter(r => !r.running && !isOnlyMarked(r));
   const failed = countOf(past.filter(r => r.code)), left = countOf(past.filter(r => r.clientLeft)), doubtful = countOf(past.filter(r => r.applied === 'unknown'));
   const parts = /** @type {[number, string, string][]} */ ([[countOf(past) - failed - left, 'waited or was retried', 'waited or were retried'], [failed, 'failed', 'failed'], [left, 'lost its client', 'lost their client']]);
   const summary = parts.filter(([n]) => n).map(([n, one, several], i) => `${i ? count(n) : many(n, 'request')} ${n === 1 ? one : several}`).join(', ').replace(/(.*), /, '$1, and ');
+  const pastText = (/** @type {string} */ atLeast) => `${lacksPast ? atLeast : ''}${summary}`;
   const rest = `${doubtful ? `${many(doubtful, 'write')} may have been applied. ` : ''}${all.some(isOnlyMarked) ? 'Other fast' : 'Fast'} requests that succeed are not listed.`;
   if (!all.length && lacksSources) return ['The list is incomplete', 'The daemons that answer have no record of a slow or failed request.'];
-  if (!all.length) return ['No slow or failed request is on record', 'Connect your application and break something. Its requests appear here when they wait, are retried or fail.'];
-  if (!running.length) return [summary || `${many(countOf(all), 'request was', 'requests were')} marked with a comment`, rest];
-  return [`${many(countOf(running), 'request is', 'requests are')} waiting now`, `${summary && `Earlier, ${summary}. `}${rest}`];
+  const since = Math.max(...sources.map(s => s.since ?? 0)), limit = since > 0 ? `The records begin at ${clockText(since)}, when ${sources.find(s => s.since === since)?.name} started. ` : '';
+  if (!all.length && app !== null)
+    return [`No slow or failed request of ${app || 'a client without a name'} is on record`, `${lacksPast ? 'Older records were discarded. ' : limit}Select “All applications” to see those of other clients.`];
+  if (!all.length) return ['No slow or failed request is on record', `${limit}Connect your application and break something. Its requests appear here when they wait, are retried or fail.`];
+  if (!running.length) return [summary ? pastText('At least ') : `${many(countOf(all), 'request was', 'requests were')} marked with a comment`, rest];
+  return [`${lacksRunning ? 'At least ' : ''}${many(countOf(running), 'request is', 'requests are')} waiting now`, `${summary && `Earlier, ${pastText('at least ')}. `}${rest}`];
 }
 
 /** Returns the warnings about daemons whose records are missing, and the other limits of the list. @param {RequestList['sources']} sources @param {boolean} isPlain */

@@ -3,44 +3,53 @@
 import { reportResult } from './actions.js';
 import { amend, chosen, followAddress, navigate } from './address.js';
 import { sentenceOf } from './claims.js';
+import { claimsAbout } from './daemons.js';
 import { $, button, element, link, renew, say, themeSwitch } from './dom.js';
-import { stepsOf } from './news.js';
-import { countOf, endOf, groupsOf, headlineOf, limitsOf, longestOf, originOf, phasesOf, span, summaryOf } from './request_stories.js';
+import { migrationsOf } from './request_migrations.js';
+import { countOf, groupsOf, headlineOf, limitsOf, longestOf, originOf, phasesOf, span, summaryOf } from './request_stories.js';
 import { prose } from './set_draw.js';
-import { episodesOf, requestsMeeting } from './set_episodes.js';
+import { episodesOf, faultMetBy, requestsMeeting } from './set_episodes.js';
 import { Archive } from './set_records.js';
 import { StatusBar } from './status_bar.js';
 import { connection, listen, pollRequests } from './stream.js';
 import { explained, showTipOfTarget } from './terms.js';
 import { clockText, many, storyUrl } from './words.js';
 /** @import { Line, Origin, RequestList, RequestRecord } from './request_stories.js' */
+/** @import { Episode } from './set_episodes.js' */
 /** @import { PageEvent } from './set_records.js' */
 
 const rowsAtOnce = 50, foldedPhases = 7, archive = new Archive(), narrow = matchMedia('(max-width: 1000px)'), details = $('details'), side = details.parentElement;
+const statusBar = new StatusBar();
 /** `set` is the name of a plain set. */
 const view = { rows: rowsAtOnce, set: '', receivedAt: 0 };
-/** @type {PageEvent[]} */
-const migrations = [];
-
-/** Returns the id of the migration that made a request wait or its router stale. @param {RequestRecord} r */
-function migrationOf(r) {
-  const own = migrations.filter(m => m.ns === r.ns), isBlocked = ['criticalSection', 'hold'].includes(r.cause?.for);
-  // A migration writes its row when it ends, and the row has the durations of its parts.
-  const beganBy = (/** @type {PageEvent} */ m) => m.time - stepsOf(m).reduce((sum, ms) => sum + ms, 0);
-  if (isBlocked) return own.find(m => m.time >= r.start && beganBy(m) <= endOf(r))?.id;
-  return own.findLast(m => m.details.note === 'success' && beganBy(m) <= endOf(r) && r.steps.some(s => s.stale && s.set === m.details.from))?.id;
-}
+/** The rows of migrations by their ids, because each recording repeats them. @type {Map<string, PageEvent>} */
+const migrations = new Map();
 
 /** Returns the function that finds the cause of a request. */
 function explainer() {
   /** @type {Map<string, Origin>} */
-  const failovers = new Map();
-  for (const e of [...archive.sets.values()].flatMap(episodesOf).filter(x => x.kind !== 'suspicion')) {
-    const url = storyUrl(e.id), [title] = sentenceOf(e.claim), met = requestsMeeting(e, archive.list?.requests ?? []);
-    // A request that has met the failovers of two sets belongs to the set of its main wait.
-    for (const r of met.filter(x => !failovers.has(x.id) || !x.cause || x.cause.set === e.recording.set)) failovers.set(r.id, { key: url, title, link: [e.next ? 'Replay the failover' : 'Show the outage', url] });
+  const failovers = new Map(), recordings = [...archive.sets.values()], episodes = recordings.flatMap(episodesOf), requests = archive.list?.requests ?? [];
+  /** @param {Episode} e @returns {Origin['link']} */
+  const linkTo = e => [e.next ? 'Replay the failover' : e.kind === 'outage' ? 'Show the outage' : 'Show what the members saw', storyUrl(e.id)];
+  // A short fault leads to no failover and no outage.
+  for (const recording of recordings) {
+    for (const r of requests) {
+      const fault = faultMetBy(recording, r), episode = fault && episodes.find(e => e.recording === recording && e.heard < fault.to && fault.from < e.end);
+      if (fault) failovers.set(r.id, { key: fault.claim.id, title: sentenceOf({ ...fault.claim, text: fault.claim.past })[0], link: episode && linkTo(episode) });
+    }
   }
-  return (/** @type {RequestRecord} */ r) => originOf(r, { failover: failovers.get(r.id), migration: migrationOf(r), set: view.set });
+  const explained = new Set();
+  for (const e of episodes.filter(x => x.kind !== 'suspicion')) {
+    const [title] = sentenceOf(e.claim);
+    // A request that has met the failovers of two sets belongs to the set of its main wait.
+    for (const r of requestsMeeting(e, requests).filter(x => !explained.has(x.id) || !x.cause || x.cause.set === e.recording.set)) {
+      explained.add(r.id);
+      failovers.set(r.id, { key: e.id, title, link: linkTo(e) });
+    }
+  }
+  const rows = [...migrations.values()].sort((a, b) => a.time - b.time), { claims, members } = statusBar.state;
+  const troubled = [...claims.map(c => c.values.set), ...Object.values(members).filter(m => claimsAbout(statusBar.state, m).length).map(m => m.set)];
+  return (/** @type {RequestRecord} */ r) => originOf(r, { failover: failovers.get(r.id), migrations: migrationsOf(r, rows), set: view.set, troubled });
 }
 
 /** @param {string} name @param {string} kind @param {(Node | string)[]} children @param {Record<string, string>} [style] */
@@ -100,13 +109,13 @@ function draw() {
   const groups = groupsOf(list.requests.filter(r => app === null || (r.app ?? '') === app), explainer()), all = groups.flatMap(g => g.rows);
   const shown = all.slice(0, Math.max(view.rows, all.findIndex(records => records.some(r => r.id === id)) + 1));
   const row = shown.find(records => records.some(r => r.id === id)) ?? (narrow.matches ? undefined : shown[0]), selected = row?.find(r => r.id === id) ?? row?.[0];
-  const [what, why] = headlineOf(groups, list.sources.some(s => !s.reached));
+  const [what, why] = headlineOf(groups, list.sources, app);
   renew($('what'), [what, !connection.lostSince], () => prose(connection.lostSince ? 'The page has lost its connection' : what));
   say($('why'), why);
   drawFrame(list);
   renew($('stories'), [groups.map(g => g.origin), shown.map(records => [records[0].id, countOf(records), longestOf(records)]), selected?.id], () => groups.flatMap(({ origin, rows, from, running }) => {
     const drawn = rows.filter(records => shown.includes(records)).map(records => drawRow(records, records === row ? selected : undefined));
-    return drawn.length ? [parent('h2', '', [element('time', running ? 'now' : clockText(from)), element('span', origin.title), ...origin.link ? [link(...origin.link)] : []]), ...drawn] : [];
+    return drawn.length ? [parent('h2', '', [element('time', running ? 'now' : clockText(from)), element('span', origin.title), ...(origin.choices ?? (origin.link ? [origin.link] : [])).map(([text, url]) => link(text, url))]), ...drawn] : [];
   }));
   renew(details, [selected, row && countOf(row)], () => (row && selected ? drawDetails(row, selected) : []));
   // A narrow window has no side panel, so the details follow their row.
@@ -117,14 +126,12 @@ function draw() {
   say($('older'), `Show more of the ${many(all.length - shown.length, 'earlier story', 'earlier stories')}`);
 }
 
-const statusBar = new StatusBar();
-
 /** @param {PageEvent} e */
 function onEvent(e) {
   statusBar.add(e);
   reportResult(e);
   archive.add(e);
-  if (e.type === 'change' && e.what === 'moveChunk.from' && migrations.push(e) > 1000) migrations.shift();
+  if (e.type === 'change' && e.what === 'moveChunk.from' && migrations.set(e.id, e).size > 1000) migrations.delete(migrations.keys().next().value ?? '');
   if (e.type !== 'hello') return;
   view.set = e.set ?? '';
   Object.assign($('back'), { hidden: false, textContent: e.router ? '◂ Chunk map' : '◂ Replica set' });

@@ -10,6 +10,7 @@ import { isWithoutPrimary } from './claims.js';
  * @property {TimedClaim} claim It is the headline.
  * @property {{host: string, term: number}} [old] the former primary
  * @property {{host: string, term: number, t: number, won?: Fact, writable?: Fact}} [next] the winner
+ * @property {TimedClaim} [followed] the claim about a later term's primary, if that has ended a suspicion
  * @property {number} heard its start, which is the former primary's last message if that is known
  * @property {number} end the time at which the winner accepted writes, or else the end of the trouble
  *
@@ -32,7 +33,12 @@ function failoverOf(recording, claim) {
   const transfer =
     cause === 'handover' && before.findLast(f => f.kind === 'transfer' && f.term === formerTerm && f.peer === host);
   // The claim has this time too, but it is rounded.
-  const heard = transfer ? transfer.t : start && start.term >= term - 1 ? start.t - (start.silenceMs ?? 0) : next.t;
+  const recorded = transfer
+    ? transfer.t
+    : start && start.term >= term - 1
+      ? start.t - (start.silenceMs ?? 0)
+      : undefined;
+  const heard = recorded ?? Math.min(next.t, (claim.earliest ?? Infinity) - recording.archive.origin);
   return { kind: 'failover', id: `${set} ${term}`, claim, old, next, heard, end: writable?.t ?? claim.t };
 }
 
@@ -55,17 +61,20 @@ function troublesOf(recording, claims) {
     const { host, peer, term, silenceMs = 0 } = claim.values;
     const isOutage = claim.state === 'holds' && isWithoutPrimary(claim);
     if (!isOutage && (!['closed', 'silence', 'postponed'].includes(claim.kind) || !peer)) return [];
-    const ends = (/** @type {TimedClaim} */ c) =>
+    // Another outage of the set replaces this one without an end of its own.
+    const last = claims.find(c =>
       isOutage
-        ? c.id === claim.id && c.state !== 'holds'
-        : c.t > claim.t && (c.kind === 'elected' || (c.kind === 'following' && c.values.host === host));
+        ? c.kind === 'outage' && (c.id === claim.id ? c.state !== 'holds' : c.t > claim.t)
+        : c.t > claim.t && (c.kind === 'elected' || (c.kind === 'following' && c.values.host === host)),
+    );
     return {
       kind: isOutage ? 'outage' : 'suspicion',
       id: `${recording.set} at-${Math.round(claim.at)}`,
       claim,
       old: isOutage ? undefined : { host: recording.hostOf(peer), term },
       heard: isOutage ? vacancyStart(recording, claim.t) : claim.t - silenceMs,
-      end: claims.find(ends)?.t ?? Infinity,
+      end: last?.t ?? Infinity,
+      followed: last?.kind !== 'outage' && last?.values.term > term ? last : undefined,
     };
   });
 }
@@ -80,6 +89,7 @@ function merged(troubles) {
     else
       Object.assign(last, p.kind === 'outage' && p, {
         old: last.old ?? p.old,
+        followed: last.followed ?? p.followed,
         heard: last.heard,
         end: Math.max(last.end, p.end),
       });
@@ -93,9 +103,14 @@ export function episodesOf(recording) {
   const claims = [...recording.claims.values()].sort((a, b) => a.t - b.t);
   const failovers = claims.filter(c => c.kind === 'elected').map(c => failoverOf(recording, c));
   const isOwn = (/** @type {Period} */ p) => !failovers.some(f => f.old && p.claim.t <= f.end && p.end >= f.heard);
-  const periods = [...failovers, ...merged(troublesOf(recording, claims).filter(isOwn))].sort(
-    (a, b) => a.heard - b.heard,
-  );
+  const periods = [...failovers];
+  for (const p of merged(troublesOf(recording, claims).filter(isOwn))) {
+    // If the winner has lost its records, those of the other members show how its failover began.
+    const failover = p.kind === 'suspicion' && failovers.find(f => f.next?.term === p.followed?.values.term);
+    if (failover) Object.assign(failover, { old: failover.old ?? p.old, heard: Math.min(failover.heard, p.heard) });
+    else periods.push(p);
+  }
+  periods.sort((a, b) => a.heard - b.heard);
   return periods.map(p => {
     const until = periods.find(other => other.heard > p.heard && other.kind !== 'suspicion')?.heard ?? Infinity;
     // An outage need not name a primary, so its picture begins with the last one that was elected.
@@ -104,9 +119,26 @@ export function episodesOf(recording) {
   });
 }
 
+/** @param {RequestRecord} r */
+const stoodStill = r => r.steps.some(step => step.for === 'stoodStill');
+
+/**
+ * Returns the fault of a member that has left a call of the request without a reply, if one held at that time.
+ * @param {Recording} recording @param {RequestRecord} r
+ */
+export function faultMetBy({ faults, archive }, r) {
+  return faults.findLast(({ claim, from, to }) =>
+    r.steps.some(step => {
+      const start = r.start - archive.origin + step.start;
+      const isUnanswered = step.for === 'reply' && step.lost && step.on === claim.values.name && !claim.values.peers;
+      return isUnanswered && start < to && from <= start + step.ms + 1;
+    }),
+  );
+}
+
 /**
  * Returns the requests whose own records show that they met an episode: they waited for a primary of its set, or the
- * former primary failed them. The running and the longest ones come first.
+ * former primary failed them or left them without a reply. The running and the longest ones come first.
  * @param {Episode} episode @param {RequestRecord[]} requests
  */
 export function requestsMeeting({ recording, heard, end, old }, requests) {
@@ -117,12 +149,12 @@ export function requestsMeeting({ recording, heard, end, old }, requests) {
     const from = r.start - origin + step.start;
     // A request's start is rounded to milliseconds.
     if (from > end + 1 || from + step.ms < heard - 1) return false;
-    const hasFailed = step.for === 'silence' || failoverErrors.test(step.errorName);
+    const hasFailed = step.for === 'silence' || step.lost || failoverErrors.test(step.errorName);
     return step.needs === recording.set || (!!former && step.on === former && hasFailed);
   }
   // A member's own failure is no step of its record.
   const stepsOf = (/** @type {RequestRecord} */ r) =>
-    isPlain ? [{ for: 'reply', on: r.server, start: 0, ms: r.ms, errorName: r.error }] : r.steps;
+    isPlain ? [{ for: 'reply', on: r.server, start: 0, ms: r.ms, errorName: r.error, lost: stoodStill(r) }] : r.steps;
   return requests
     .filter(r => stepsOf(r).some(step => meets(r, step)))
     .sort((a, b) => Number(!!b.running) - Number(!!a.running) || b.ms - a.ms);

@@ -6,23 +6,47 @@ import { joined } from './claims.js';
 /** @import { Passage, Step } from './set_scene.js' */
 
 /**
- * The title and the lesson of the second step, for each cause that a winner records.
- * @type {Record<string, [string, Passage]>}
+ * The title and the lesson of the second step, for each way in which the members can lose their primary.
+ * @type {Record<string, [string, Passage?]>}
  */
 const notices = {
-  'closed connection': [
+  exit: [
     'A connection closes',
     ['A closed port shows an exit at once.', 'The members wait for different times, to avoid a split vote.'],
+  ],
+  'delayed exit': [
+    'A connection closes',
+    [
+      'The members wait, although the port is closed.',
+      'A failover time is set, so that clients wait as long as they would with MongoDB.',
+    ],
+  ],
+  disconnection: [
+    'A connection closes',
+    [
+      'A closed connection proves no exit.',
+      'A network fault can close it too. Unless the port refuses a new one, the members must wait for a timeout.',
+    ],
   ],
   silence: [
     'The primary is silent',
     ['Silence proves nothing.', 'A paused or cut-off member closes no port, so the others must wait for a timeout.'],
   ],
+  resignation: [
+    'The primary steps down',
+    [
+      'Without a handover, nobody is told to take over.',
+      'A member that steps down sends no more heartbeats as the primary, so the others wait for a timeout.',
+    ],
+  ],
   handover: [
     'The primary hands over',
     ['A handover loses no entry.', 'The primary accepts no further entry until its successor has all of them.'],
   ],
+  vacancy: ['The members need a primary'],
 };
+
+const discarding = 'It discards the entries that its successor lacks. Only w: 1 can have acknowledged those.';
 
 /** @type {Record<string, Passage>} */
 const lessons = {
@@ -38,14 +62,25 @@ const lessons = {
     'A committed entry is safe.',
     'A majority had it, and a majority voted. They share a member, which would have refused a candidate without it.',
   ],
-  resume: [
-    'A driver or a router finds the primary with the command hello.',
+  'resume plain': [
+    'A driver finds the primary with the command hello.',
     'It repeats a retryable write, which is applied only once.',
   ],
-  return: [
-    'A former primary can commit nothing.',
-    'It discards the entries that its successor lacks. Only w: 1 can have acknowledged those.',
+  'resume shard': [
+    'A router finds the primary with the command hello.',
+    'It repeats a retryable write, which is applied only once.',
   ],
+  'resume config': [
+    'Routers and shards find the primary with the command hello.',
+    'They cache the routing tables, so most reads and writes never need the config servers.',
+  ],
+  'return handover': [
+    'After a handover, the former primary has nothing to discard.',
+    'Its successor had all of its entries before the election.',
+  ],
+  'return started': ['A restarted member begins as a secondary.', discarding],
+  'return resumed': ['A resumed primary can commit nothing, because the others know a later term.', discarding],
+  return: ['A former primary can commit nothing.', discarding],
 };
 
 /**
@@ -68,30 +103,55 @@ function textOf(claims, each = 1) {
 const claimsIn = ({ recording }, from, to) =>
   [...recording.claims.values()].filter(c => c.t >= from - 1 && c.t <= to + 1).sort((a, b) => a.t - b.t);
 
-/** Returns the sentences about the members that were absent during an episode. @param {Details} e */
+/** Returns the sentences about the absences and the other faults of the members during an episode. @param {Details} e */
 export function absencesText(e) {
-  const { kind, next, claim, heard, end } = e;
-  const all = claimsIn(e, -Infinity, kind === 'failover' ? Infinity : end);
-  if (next) return joined(...all.filter(c => c.kind === 'absent' && c.values.term === next.term).map(c => c.text));
-  const states = all.filter(
-    c =>
-      c.id !== claim.id && ['killed', 'exited', 'paused', 'isolated', 'unreachable', 'unresponsive'].includes(c.kind),
-  );
-  // A later claim about a member replaces the earlier one.
-  const latest = new Map(states.filter(c => c.state === 'holds' || c.t < heard).map(c => [c.values.name, c]));
-  return joined(
-    ...latest
-      .values()
-      .filter(c => c.state === 'holds')
-      .map(c => c.text),
-  );
+  const { recording, next, claim, heard, end, hosts } = e;
+  const isMember = (/** @type {string} */ name) => hosts.includes(recording.hostOf(name));
+  const faults = recording.faults
+    .filter(f => f.from <= end && f.to > (next ? heard : claim.t))
+    .map(f => f.claim)
+    .filter(({ values }) => values.peers?.some(isMember) ?? true);
+  // An election has its own claims about the members' states, which need no page to have been open.
+  const absent = next
+    ? claimsIn(e, -Infinity, Infinity).filter(c => c.kind === 'absent' && c.values.term === next.term)
+    : [];
+  const others = faults.filter(c => !next || !c.values.state);
+  // A member's later state replaces its earlier one.
+  const latest = new Map(others.map(c => [c.values.state ? c.values.name : c.id, c.past]));
+  return joined(...new Set([...absent.map(c => c.text), ...latest.values()]));
 }
 
 /** @param {Details} e @returns {Passage} */
 export function suspicionPassage(e) {
   const steps = claimsIn(e, e.heard, e.end).filter(c => c.step && c.step !== 'write' && c.kind !== 'absent');
-  const hasWinner = steps.some(c => c.kind === 'following' && c.values.term > (e.old?.term ?? Infinity));
-  return [hasWinner ? 'The records of the winner are missing' : 'The members exchange messages', textOf(steps)];
+  return [e.followed ? 'The records of the winner are missing' : 'The members exchange messages', textOf(steps)];
+}
+
+/** The members wait for less than this after an exit, unless a failover time is set. */
+const promptElectionMs = 1000;
+
+/** Returns the key of `notices` that the records support. @param {Details} e @param {TimedClaim[]} noticed */
+function noticeOf({ claim, old, next }, noticed) {
+  const { cause } = claim.values;
+  const has = (/** @type {string} */ kind) => noticed.some(c => c.kind === kind);
+  if (cause === 'handover') return 'handover';
+  if (!next || !old) return 'vacancy';
+  const refused = noticed.filter(c => c.kind === 'refused port');
+  // A member that has found the port closed can only have hastened the election if it stood first.
+  if (refused.some(c => c.values.host === next.host) || (refused.length && !cause))
+    return has('postponed') || refused.every(c => c.values.delayMs > promptElectionMs) ? 'delayed exit' : 'exit';
+  if (cause ? cause === 'closed connection' : has('closed')) return 'disconnection';
+  const isVoluntary = (/** @type {TimedClaim} */ c) => ['ineligible', 'resigned'].includes(c.values.reason);
+  if (noticed.some(c => c.kind === 'stepped down' && c.values.host === old.host && isVoluntary(c)))
+    return 'resignation';
+  return cause || has('silence') || has('postponed') ? 'silence' : 'vacancy';
+}
+
+/** Returns the key of `lessons` for the last step. @param {Details} e @param {TimedClaim[]} returned */
+function returnOf({ claim }, returned) {
+  if (claim.values.cause === 'handover') return 'return handover';
+  if (returned.some(c => c.kind === 'started')) return 'return started';
+  return returned.some(c => c.kind === 'stood still') ? 'return resumed' : 'return';
 }
 
 /**
@@ -104,6 +164,7 @@ const readsText = (requests, ...steps) =>
   );
 
 /**
+ * Returns the passages of each step. A text is empty if no record shows anything of that step.
  * @param {Details} e
  * @param {ClientRequest[]} requests of the demonstration of a rollback
  * @returns {Pick<Step, 'says' | 'note'>[]}
@@ -113,7 +174,8 @@ export function passagesOf(e, requests) {
   const during = claimsIn(e, heard, end).filter(c => c.kind !== 'absent');
   const later = claimsIn(e, next?.t ?? end, until);
   const of = (/** @type {string} */ step) => during.filter(c => c.step === step);
-  const [noticeTitle, noticeLesson] = notices[e.claim.values.cause] ?? ['The members need a primary'];
+  const [noticeTitle, noticeLesson] = notices[noticeOf(e, of('notice'))];
+  const setKind = e.recording.archive.isPlain ? 'plain' : e.recording.set === 'config' ? 'config' : 'shard';
   const found = later.filter(
     c => c.kind === 'router found' && c.values.term === next?.term && (!e.routing || c.values.host === e.routing.host),
   );
@@ -132,7 +194,7 @@ export function passagesOf(e, requests) {
         textOf(
           of('write').filter(c => c.values.entryTerm === old?.term),
           2,
-        ) || 'No record shows the last one.',
+        ),
       ],
       note: lessons.write,
     },
@@ -141,7 +203,7 @@ export function passagesOf(e, requests) {
         noticeTitle,
         joined(textOf([...of('notice'), ...early]), readsText(requests, 'local', 'majority')) ||
           (e.claim.values.cause === 'no primary' && e.claim.detail?.split(/(?<=\.) /)[0]) ||
-          'No record shows who noticed it.',
+          '',
       ],
       note: noticeLesson,
     },
@@ -154,31 +216,26 @@ export function passagesOf(e, requests) {
             next ? 2 : 1,
           ),
           !next && 'No record of this period shows a new primary.',
-        ) || 'No record shows the votes.',
+        ) ||
+          (e.claim.text ?? ''),
       ],
       note: lessons.election,
     },
     {
       says: [
         'The winner commits in its term',
-        joined(textOf(of('commit')), 'It accepts writes only after such a commit.'),
+        of('commit').length ? `${textOf(of('commit'))} It accepts writes only after such a commit.` : '',
       ],
       note: lessons.commit,
     },
     {
       says: [
-        'The clients continue',
-        joined(textOf(found), readsText(requests, 'successor') || client) || 'No record shows what they saw.',
+        setKind === 'config' ? 'The routers continue' : 'The clients continue',
+        joined(textOf(found), readsText(requests, 'successor') || client),
       ],
-      note: lessons.resume,
+      note: lessons[`resume ${setKind}`],
     },
-    {
-      says: [
-        'The former primary',
-        textOf(returned) || (old ? 'No record shows that it follows the winner.' : 'The winner’s records name none.'),
-      ],
-      note: lessons.return,
-    },
+    { says: ['The former primary', textOf(returned)], note: lessons[returnOf(e, returned)] },
   ];
 }
 

@@ -14,6 +14,7 @@
  *   One process. `seenAt` is its last sign of life, and `probedAs` is its `run` in the event `member`.
  * @typedef {{t: number, host: string, state: string}} Change A record of the launcher, or a probe with another result than the previous one.
  * @typedef {Claim & {t: number}} TimedClaim
+ * @typedef {{claim: Claim, from: number, to: number}} Fault The time for which the observer has listed a claim that has a `past`.
  * @typedef {{t: number, ms: number} & Record<string, any>} ClientRequest
  */
 
@@ -69,6 +70,7 @@ export class Recording {
     /** @type {Reading[]} */ this.readings = [];
     /** @type {Change[]} */ this.probeChanges = [];
     /** @type {Map<string, TimedClaim>} The claims about the set, by their id and state. */ this.claims = new Map();
+    /** @type {Fault[]} */ this.faults = [];
     /** @type {ClientRequest[]} The requests of the demonstrations. */ this.requests = [];
     /** @type {ClientRequest[]} The writer's slowest insert of each quarter second. */ this.inserts = [];
     /** @type {{t: number, lost: number}[]} */ this.checks = [];
@@ -142,6 +144,21 @@ export class Recording {
     this.claims.set(`${claim.id} ${claim.state}`, { ...claim, t: claim.at - origin });
     if (this.claims.size > maxListed) this.claims.delete(this.claims.keys().next().value ?? '');
   }
+
+  /** A fault ends when its claim is no longer listed, whatever has ended or replaced it. @param {Claim[]} holding @param {number} t @param {number} origin */
+  noteFaults(holding, t, origin) {
+    const own = holding.filter(c => c.past && c.values.set === this.set), open = this.faults.filter(f => f.to === Infinity);
+    const isSame = (/** @type {Fault} */ f, /** @type {Claim} */ c) => f.claim.id === c.id && f.claim.past === c.past;
+    for (const f of open) if (!own.some(c => isSame(f, c))) f.to = t;
+    for (const claim of own) if (!open.some(f => isSame(f, claim))) keep(this.faults, { claim, from: claim.at - origin, to: Infinity });
+  }
+
+  /** Nobody has observed what followed the end of a recording, so no claim holds beyond it. @param {number} at @param {number} origin */
+  endClaims(at, origin) {
+    this.noteFaults([], at - origin, origin);
+    const open = [...this.claims.values()].filter(c => c.kind === 'outage' && !['ended', 'unknown'].some(state => this.claims.has(`${c.id} ${state}`)));
+    for (const claim of open) this.addClaim({ ...claim, state: 'unknown', at }, origin);
+  }
 }
 
 export class Archive {
@@ -190,7 +207,11 @@ export class Archive {
       case 'member': this.of(e.set).addProbe(e, origin); break;
       case 'launcher': for (const [host, name] of e.daemons) this.names.set(host, name); break;
       case 'process': if (!e.sameState) this.processes.set(`${e.host} ${e.time} ${e.state}`, { t: e.time - origin, host: e.host, state: e.state }); break;
-      case 'claims': for (const claim of e.changes) this.sets.get(claim.values.set)?.addClaim(claim, origin); break;
+      case 'claims':
+        for (const claim of e.changes) this.sets.get(claim.values.set)?.addClaim(claim, origin);
+        for (const recording of this.sets.values()) recording.noteFaults(e.now, e.at - origin, origin);
+        break;
+      case 'recording_ended': for (const recording of this.sets.values()) recording.endClaims(e.at, origin); break;
       case 'router_states': this.routers = e.routers; break;
       case 'roster': for (const { probes } of this.sets.values()) for (const host of probes.keys()) if (!e.hosts.includes(host)) probes.delete(host); break;
       case 'demo_request': keep(this.of(e.set).requests, request(e)); break;

@@ -13,11 +13,21 @@ import { clockText, threeMembers } from './words.js';
 /** @import { Details } from './set_details.js' */
 /** @import { Logs } from './set_logs.js' */
 /** @import { ClientRequest, Recording } from './set_records.js' */
-/** @import { Lane, Scene, Step, Story } from './set_scene.js' */
+/** @import { Lane, Passage, Scene, Step, Story } from './set_scene.js' */
 
 /** A step ends this much after its last record. */
 const margin = 5e-6;
+const alternatives = new Intl.ListFormat('en', { type: 'disjunction' });
 const stepNames = ['Last write', 'Notice', 'Election', 'Commit', 'Resume', 'Return'];
+/** What each step would show, for the remark about the steps that are left out. */
+const stepSubjects = [
+  'the last write before it',
+  'who noticed that the primary was missing',
+  'the votes',
+  'the winner’s first commit',
+  'how the clients continued',
+  'that the former primary has followed the winner',
+];
 
 /**
  * Returns the requests of the demonstration of a rollback, if it wrote to the former primary during an episode.
@@ -136,6 +146,31 @@ function stepsOf(e, boundaries, requests) {
     });
 }
 
+/**
+ * Leaves out the steps about which nothing is known, and returns one remark about them as `omission`.
+ * @param {Details} e @param {Scene} scene @returns {Scene & {omission?: Passage}}
+ */
+function withKnownSteps(e, { lanes, marks, steps }) {
+  const hasPicture = (/** @type {number} */ i) =>
+    marks.some(m => m.step === i && m.type === 'arrow') || (!i && !!steps[i].logs?.members.some(log => log.last));
+  const isKnown = steps.map((step, i) => steps.length === 1 || !!step.says[1] || hasPicture(i));
+  const indexOf = (/** @type {number} */ i) => Math.max(0, isKnown.slice(0, i + 1).filter(Boolean).length - 1);
+  for (const mark of marks) mark.step = indexOf(mark.step);
+  // A first election has no earlier write and no former primary, so nothing is missing there.
+  const missing = stepSubjects.filter((_, i) => isKnown[i] === false && e.old);
+  return {
+    lanes,
+    marks,
+    steps: steps.filter((_, i) => isKnown[i]),
+    omission: missing.length
+      ? [
+          missing.length > 1 ? 'Some steps are left out.' : 'One step is left out.',
+          `No record shows ${alternatives.format(missing)}.`,
+        ]
+      : undefined,
+  };
+}
+
 /** @param {Details} e @returns {Scene} */
 function sceneOf(e) {
   const members = e.hosts.map(host => ({ id: host, name: e.recording.nameOf(host) }));
@@ -172,18 +207,22 @@ export function storiesOf(recording) {
     // The claims about an outage and about its absent members are in the present tense.
     const when = kind !== 'failover' && end < Infinity ? `Earlier, at ${clockText(claim.at)}: ` : '';
     const isFirst = !i && kind === 'failover' && !e.old;
+    const { omission, ...scene } = withKnownSteps(e, sceneOf(e));
+    // The other members' records can show a failover that its winner no longer remembers.
+    const successor = kind === 'suspicion' && e.followed?.values.peer;
+    const winner = kind === 'failover' ? claim.values.name : successor;
     return {
-      ...sceneOf(e),
+      ...scene,
       id,
       t: heard,
       end,
-      mark: kind === 'failover' ? `${e.old ? 'failover to' : 'election of'} ${claim.values.name}` : kind,
-      minor: isFirst || kind === 'suspicion',
+      mark: winner ? `${e.old ? 'failover to' : 'election of'} ${winner}` : kind,
+      minor: isFirst || (kind === 'suspicion' && !successor),
       headline: /** @type {Story['headline']} */ ([
         when + what,
         joined(why, absencesText(e), hosts.size === 1 && threeMembers),
       ]),
-      results: resultsOf(e),
+      results: [...resultsOf(e), ...(omission ? [omission] : [])],
       afterMs: claim.values.afterMs,
       cause: claim.values.cause,
     };

@@ -19,7 +19,7 @@ function textOf({ claims, summary, surveyed }) {
   if (connection.lostSince) return 'The state is unknown, because the page has lost its connection.';
   const omitted = claims.length > mostItems && `${claims.length - mostItems} more are not listed.`;
   const text = joined(...claims.slice(0, mostItems).map(c => c.text), omitted, summary);
-  return (surveyed && text) || 'The state is not known yet.';
+  return surveyed ? text || 'The members are being checked again after a change.' : 'The state is not known yet.';
 }
 
 /**

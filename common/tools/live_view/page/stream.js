@@ -4,7 +4,9 @@
 
 const token = /** @type {HTMLMetaElement} */ (document.querySelector('meta[name=token]')).content;
 /** The router sends its rates four times a second, so a longer silence means that it has stopped. */
-const silenceMs = 3000, retryMs = 1000, requestMs = 5000, renewalMs = 3000;
+const silenceMs = 3000, retryMs = 1000, probeMs = 5000, renewalMs = 3000;
+/** A busy machine can delay a request for many seconds, and an action that the page gives up may never be sent. */
+const requestMs = 30000;
 
 /**
  * `lostSince` is the time of the last event while the router is lost, and otherwise 0. `silent` is true if requests time out.
@@ -32,7 +34,7 @@ export function subscribe(request) {
 async function awaitRouter() {
   for (;;) {
     await new Promise(resolve => { setTimeout(resolve, retryMs); });
-    const signal = AbortSignal.timeout(requestMs), page = await fetch('/', { signal }).then(reply => reply.text()).catch(() => null);
+    const signal = AbortSignal.timeout(probeMs), page = await fetch('/', { signal }).then(reply => reply.text()).catch(() => null);
     if (page !== null) return page.includes(token);
     connection.silent = signal.aborted;
   }
@@ -41,20 +43,30 @@ async function awaitRouter() {
 /** Passes on the router's events, and reconnects after a failure. @param {(e: Event) => void} onEvent @param {string} [lastId] of the events so far */
 export function listen(onEvent, lastId = '') {
   const source = new EventSource(`/events?token=${token}${lastId && `&after=${lastId}`}`);
-  let heardAt = Date.now(), resumes = !!lastId;
-  const watchdog = setInterval(() => { if (Date.now() - heardAt > silenceMs) void reconnect(true); }, retryMs / 2);
-  /** @param {boolean} silent */
+  let heardAt = Date.now(), silentChecks = 0, resumes = !!lastId, isProbing = false;
+  // The checks are counted, because the time in which this page itself stands still says nothing about the router.
+  const checkMs = retryMs / 2, watchdog = setInterval(() => { if (++silentChecks * checkMs > silenceMs) void reconnect(true); }, checkMs);
+  /** A silent stream stays open meanwhile, because the router stops its writer and its recording when the last page leaves. @param {boolean} silent */
   async function reconnect(silent) {
+    connection.lostSince ||= heardAt;
+    if (isProbing) return;
+    isProbing = true;
+    connection.silent = silent;
+    const isSameProcess = await awaitRouter();
+    isProbing = false;
+    if (isSameProcess && !connection.lostSince) return;
     clearInterval(watchdog);
     source.close();
-    connection.lostSince ||= heardAt;
-    connection.silent = silent;
-    if (await awaitRouter()) listen(onEvent, lastId);
+    if (isSameProcess) listen(onEvent, lastId);
     else location.reload();
   }
-  source.onerror = () => reconnect(false);
+  source.onerror = () => {
+    source.close();
+    void reconnect(false);
+  };
   source.onmessage = m => {
     heardAt = Date.now();
+    silentChecks = 0;
     if (m.lastEventId) {
       // If the router has discarded events, the page may have missed the end of a fault.
       if (resumes && Number(m.lastEventId) !== Number(lastId) + 1) location.reload();

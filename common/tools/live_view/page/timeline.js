@@ -1,12 +1,14 @@
 // The time line: writes of each quarter second, what happened above them, and the way back.
 import { lastAt } from './state.js';
+import { labelsHeight, markAt, placeMarks } from './timeline_marks.js';
 import { clockText } from './words.js';
 /** @import { Colours } from './map.js' */
 /** @import { History, News } from './state.js' */
+/** @import { TimeMark } from './timeline_marks.js' */
 
 /** The time line uses the shortest of these spans that covers the recording. */
 const spansMs = [72000, 150000, 300000, 600000];
-const bottom = 18, top = 16, least = 20;
+const bottom = 18, top = labelsHeight, least = 20;
 
 export class TimeLine {
   /** @param {HTMLCanvasElement} canvas */
@@ -15,15 +17,15 @@ export class TimeLine {
     this.g = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
     this.end = 0;
     this.spanMs = spansMs[0];
-    /** The labels of failovers in the last frame. @type {{left: number, right: number, line: News}[]} */
-    this.links = [];
+    /** The marks of the last frame. @type {TimeMark[]} */
+    this.marks = [];
   }
 
   /** The time at a place of the canvas. @param {number} x */
   at(x) { return this.end - (1 - x / (this.canvas.clientWidth - 34)) * this.spanMs; }
 
-  /** Returns the event whose label at this place leads to the replica set view. @param {number} x @param {number} y */
-  failoverAt(x, y) { return y < top ? this.links.find(link => link.left <= x && x <= link.right)?.line : undefined; }
+  /** Returns the event whose mark or label is under the pointer. @param {MouseEvent} e */
+  eventAt(e) { return e.offsetY < this.canvas.clientHeight - bottom ? markAt(this.marks, e.offsetX, e.offsetY) : undefined; }
 
   /** @param {History} history @param {number} end the newest time in view @param {number} at the one that is shown @param {News[]} news @param {Colours} k */
   draw(history, end, at, news, k) {
@@ -67,25 +69,17 @@ export class TimeLine {
   /** Marks each event, and names it if there is room. @param {News[]} news @param {(t: number) => number} x @param {number} floor @param {number} width @param {Colours} k */
   drawNews(news, x, floor, width, k) {
     const { g } = this;
-    let free = -1;
-    this.links = [];
     g.font = '11px system-ui, "Liberation Sans", sans-serif';
-    for (const n of [...news].reverse()) {
-      const at = x(n.at), text = g.measureText(n.mark).width;
-      if (at < 0 || at > width + 1) continue;
-      const left = at + 4 + text > width + 30 ? at - 4 - text : at + 4, named = n.mark && Math.min(at, left) > free;
-      g.fillStyle = n.bad ? k.orange : k.edge;
-      const from = named ? 4 : top;
+    g.textAlign = 'left';
+    this.marks = placeMarks(news, x, width, text => g.measureText(text).width);
+    for (const { line, x: at, label } of this.marks) {
+      g.fillStyle = line.bad ? k.orange : k.edge;
+      const from = label ? 4 : top;
       g.fillRect(at, from, 1.5, floor - from);
-      if (!named) continue;
-      g.fillStyle = n.bad ? k.orange : k.quiet;
-      g.textAlign = 'left';
-      g.fillText(n.mark, left, 13);
-      if (n.story) {
-        g.fillRect(left, 14.5, text, 0.7);
-        this.links.push({ left, right: left + text, line: n });
-      }
-      free = Math.max(at, left + text) + 6;
+      if (!label) continue;
+      g.fillStyle = line.bad ? k.orange : k.quiet;
+      g.fillText(line.mark, label.left, 13);
+      if (line.story) g.fillRect(label.left, 14.5, label.right - label.left, 0.7);
     }
   }
 }

@@ -27,7 +27,7 @@ export const clockText = at => new Date(at).toLocaleTimeString('en-GB');
 /** Returns a bound without any abbreviation. Dates are in UTC. @param {Key} key */
 export const fullKeyText = key => key[1].replace(/"[^"]*"|new Date\((-?\d+)\)/g, (text, ms) => new Date(Number(ms)).toJSON() ?? text);
 /** Keeps both ends of a long text, because neighbouring bounds often share their start. @param {string} text @param {number} most */
-const shortened = (text, most) => (text.length > most ? `${text.slice(0, most / 2)}…${text.slice(1 - most / 2)}` : text);
+export const shortened = (text, most) => (text.length > most ? `${text.slice(0, most / 2)}…${text.slice(1 - most / 2)}` : text);
 /** Abbreviates a bound for a label. Each value is shortened separately, so that a date stays whole. @param {Key} key */
 export function keyText(key) {
   const n = key[2], text = fullKeyText(key).replace(/ObjectId\('(\w{8})\w+(\w{6})'\)/g, '$1…$2').replace(/(?<=\d-\d\d)T00:00:00\.000Z|(?<=:\d\d)\.000(?=Z)/g, '');

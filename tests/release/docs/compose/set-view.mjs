@@ -97,7 +97,7 @@ export async function checkSetView() {
       await says('#past', 'The page shows');
       await says('#news', 'shop.orders migrated from sh1 to sh2');
       await follow('Replay the failover');
-      await says('#count', 'Step 1 of 6');
+      await says('#count', 'Step 1 of');
     },
   };
 

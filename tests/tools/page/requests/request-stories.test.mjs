@@ -1,8 +1,9 @@
 // The stories of the page "Your requests", without a browser.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { migrationsOf } from '../../../../common/tools/live_view/page/request_migrations.js';
 import { groupsOf, headlineOf, limitsOf, originOf, phasesOf, summaryOf } from '../../../../common/tools/live_view/page/request_stories.js';
-import { bulk, hanging, migrated, persistent, record, retried, scattered, step, unreachable, unsafe } from './records.mjs';
+import { START, bulk, hanging, migrated, persistent, record, retried, scattered, step, unreachable, unsafe } from './records.mjs';
 
 const groups = (...requests) => groupsOf(requests, r => originOf(r, {}));
 /** Returns each phase as a list of branches. A slash separates the lines of a step. */
@@ -21,10 +22,26 @@ test('the headline counts omitted requests, and never denies a wait', () => {
   assert.equal(headlineOf([])[0], 'No slow or failed request is on record');
 });
 
+test('the headline admits that records are missing, and names its filter', () => {
+  assert.equal(headlineOf(groups(unsafe(1)), [{ reached: true, evicted: 208 }])[0], 'At least 1 request failed');
+  assert.equal(headlineOf(groups(hanging(1)), [{ reached: true, unlisted: 3 }])[0], 'At least 1 request is waiting now');
+  assert.match(headlineOf([], [{ name: 'mongos-1', reached: true, since: START }], 'shop').join(), /request of shop is on record,The records begin at .*, when mongos-1 started/);
+});
+
+test('a stale request links to the migration that has moved its key', () => {
+  const rows = ['sh2', 'sh3', 'sh2', 'sh4'].map((to, i) =>
+    ({ id: `m${i}`, ns: 'shop.orders', time: START - 9 + i, min: [`${i}`, `${i}`], max: [`${i + 1}`, `${i + 1}`], details: { from: 'sh1', to, note: 'success' } }));
+  const stale = (sent, retry) => record('stale', 0, [step('reply', 'sh1-1', 0, 1, { error: 13388, errorName: 'StaleConfig', stale: { sent, wanted: '5|1' } }), step('reply', retry, 2, 1)]);
+  const idsOf = (...words) => migrationsOf(stale(...words), rows).map(row => row.id).join();
+  assert.deepEqual([idsOf('1|4', 'sh3-1'), idsOf('2|1', 'sh2-1'), idsOf('2|1', 'sh1-1'), idsOf('1|4', 'sh2-1')], ['m1', 'm2', 'm1', 'm0,m2']);
+  const r = stale('1|4', 'sh2-1');
+  assert.deepEqual(originOf(r, { migrations: migrationsOf(r, rows) }).choices.map(([text]) => text), ['Migration of 0 – 1', 'Migration of 2 – 3']);
+});
+
 test('a link promises a failover or a migration only if the events show one', () => {
   const failover = { key: 'url', title: 'sh1-1 was paused', link: ['Replay the failover', 'url'] };
-  assert.deepEqual([{}, { failover }].map(known => originOf(retried(0), known).link[0]), ['Show sh1', 'Replay the failover']);
-  assert.deepEqual([{}, { migration: 'id' }].map(known => originOf(migrated(0), known).link[0]), ['Show the chunks', 'Show the migration']);
+  assert.deepEqual([{}, { troubled: ['sh1'] }, { failover }].map(known => originOf(retried(0), known).link?.[0]), [undefined, 'Show sh1', 'Replay the failover']);
+  assert.deepEqual([{}, { migrations: [{ id: 'id' }] }].map(known => originOf(migrated(0), known).link[0]), ['Show the chunks', 'Show the migration']);
   assert.match(originOf(migrated(0, { ns: 'a.b&at=1' }), {}).link[1], /^\/#ns=a.b%26at%3D1$/);
   assert.equal(originOf(hanging(0), { failover }).title, 'sh2-1 sent nothing');
 });

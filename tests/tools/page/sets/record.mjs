@@ -14,7 +14,6 @@ const types = ['hello', 'member', 'history', 'log', 'router_history', 'router_st
 const histories = {
   'three-members': [{ shards: 1 }, async ({ cluster, page, after, inState }) => {
     for (const name of ['kill', 'pause']) await page.demo(name);
-    await page.act({ do: 'writer', on: false });
     await after(() => cluster.stepDown('sh1'), 'elected');
     await after(async () => cluster.cut(await inState('secondary'), { from: 'sh1' }), 'silence');
     await after(() => cluster.join(), 'following');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import v8 from 'node:v8';
-import { requestsMeeting } from '../../../../common/tools/live_view/page/set_episodes.js';
+import { faultMetBy, requestsMeeting } from '../../../../common/tools/live_view/page/set_episodes.js';
 import { layOut } from '../../../../common/tools/live_view/page/set_layout.js';
 import { tabulate } from '../../../../common/tools/live_view/page/set_logs.js';
 import { START, hanging, migrated, record, retried, step } from '../requests/records.mjs';
@@ -42,7 +42,7 @@ test('the checks find overlapping labels and backward arrows', () => {
 
 test('each sentence about a member is the text of a claim', () => {
   for (const name of ['three-members', 'plain-set', 'seven-members']) {
-    const events = eventsOf(name), known = claimsIn(events).flatMap(c => [c.text, c.detail]).join(' ');
+    const events = eventsOf(name), known = claimsIn(events).flatMap(c => [c.text, c.detail, c.past]).join(' ');
     const sentences = storiesIn(events).flatMap(story => textOf(story).replace(/^Earlier, at \S+ /, '').split(/\.? *\n|\. /)).filter(text => /\d/.test(text.replace('w: 1', '')));
     assert.deepEqual(sentences.filter(text => !known.includes(text)), [], name);
     assert.ok(sentences.length > 10);
@@ -105,7 +105,7 @@ test('the demonstrations of lag and of a rollback show the values of their own r
   const [lag, rollback] = mainStories(eventsOf('demonstrations'));
   says(lag, /A majority read does not/);
   assert.deepEqual(arrowsOf(lag, 3).map(arrow => arrow.replace(/ \S+>\S+$/, '')), ['majority read', 'stock: 5']);
-  says(rollback, /A local read returns stock: 3\. A majority read returns stock: 5\./, /rolled back 2 writes.*removed\./);
+  says(rollback, /A local read returns stock: 3\. A majority read returns stock: 5\./, /rolled back 2 writes.*removed\./, /was cut off from/);
   assert.deepEqual([statesOf(rollback.steps[1]).includes('pending'), statesOf(rollback.steps[5], 'discarded').includes('discarded')], [true, true]);
 });
 
@@ -114,4 +114,47 @@ test('a request belongs to a failover only if its own record names the set or th
   const waiting = set => record('wait', 11, [step('refresh', 'shop.orders', 0, 500, { needs: set })]);
   const requests = [retried(10), waiting('sh1'), hanging(9, 'sh1-1'), retried(1), retried(13), hanging(10, 'sh1-2'), migrated(10), waiting('config')];
   assert.deepEqual(requestsMeeting(episode, requests).map(r => requests.indexOf(r)), [2, 0, 1]);
+
+  const timedOut = seconds => record('limit', seconds, [step('reply', 'sh1-1', 0, 700, { error: 50, errorName: 'MaxTimeMSExpired', lost: true })]);
+  const pausedOnly = { archive: { origin: START }, faults: [{ claim: { values: { name: 'sh1-1' } }, from: 10000, to: 11000 }] };
+  assert.deepEqual([8, 10.1, 13].map(timedOut).map(r => [requestsMeeting(episode, [r]).length, !!faultMetBy(pausedOnly, r)]), [[0, false], [1, true], [0, false]]);
+});
+
+/** Returns the events of three-members, in which `change` has replaced or removed the claims. */
+const withClaims = (change, events = three) => events.map(e => (e.type === 'claims' ? { ...e, changes: e.changes.flatMap(change), now: e.now.flatMap(change) } : e));
+
+test('an outage names only the members that were absent during it', () => {
+  const events = eventsOf('seven-members'), killed = claimsIn(events).find(c => c.kind === 'killed'), { name } = killed.values;
+  // A member that is seen while it starts gets no end of its kill, because the next state replaces it.
+  const restarted = events.map(e => (e.type === 'claims' && e.at > killed.at + 300 ? { ...e, now: e.now.filter(c => c.id !== killed.id) } : e));
+  assert.deepEqual([events, restarted].map(all => mainStories(all).at(-1).headline[1].includes(`${name} was killed`)), [true, false]);
+});
+
+test('no outage outlasts the recording that has shown it', () => {
+  const events = withClaims(c => (c.step ? [] : c), eventsOf('seven-members')), { at } = events.at(-1);
+  assert.deepEqual([events, [...events, { type: 'recording_ended', at }]].map(all => mainStories(all).at(-1).end < Infinity), [false, true]);
+});
+
+test('each fault gets its own lessons', () => {
+  const lessons = story => story.steps.map(s => s.note?.[0]).join('\n'), first = events => lessons(mainStories(events)[0]);
+  assert.match(lessons(kill), /shows an exit at once[^]*A router finds[^]*A restarted member/);
+  assert.match(lessons(pause), /Silence proves nothing[^]*A resumed primary/);
+  assert.match(lessons(handover), /A handover loses no entry[^]*nothing to discard/);
+  assert.match(first(withClaims(c => (c.kind === 'refused port' ? [] : c))), /A closed connection proves no exit/);
+  assert.match(first(withClaims(c => (c.kind === 'refused port' ? { ...c, values: { ...c.values, delayMs: 10000 } } : c))), /The members wait, although/);
+  assert.match(first(eventsOf('plain-set')), /A driver finds/);
+  assert.match(first(JSON.parse(JSON.stringify(three).replaceAll('"set":"sh1"', '"set":"other"').replaceAll('"set":"config"', '"set":"sh9"').replaceAll('"other"', '"config"'))), /never need the config servers/);
+});
+
+test('a failover stays one story when its winner has lost its records, and the unknown steps are left out', () => {
+  const { name, term } = electionOf(kill).values, events = three.filter(e => e.at < pause.at && !(['history', 'log'].includes(e.type) && e.name === name));
+  const isElection = c => c.kind === 'elected' && c.values.term === term, ofOthers = c => (c.step && c.values.name === name ? [] : c);
+  const bare = c => ({ ...c, earliest: undefined, detail: undefined, values: { set: 'sh1', name, term } });
+  for (const change of [c => c, bare, () => []]) {
+    const stories = storiesIn(withClaims(c => (isElection(c) ? change(c) : ofOthers(c)), events)).filter(story => story.set === 'sh1' && story.end > kill.t - 1000);
+    assert.deepEqual(stories.map(story => [story.mark, story.minor]), [[`failover to ${name}`, false]], String(change));
+    assert.deepEqual(stories.flatMap(storyProblems), []);
+    assert.ok(stories[0].steps.every(s => s.name !== 'Commit'));
+    assert.equal(textOf(stories[0]).match(/No record shows/g)?.length, stories[0].steps.length > 1 ? 1 : undefined);
+  }
 });
