@@ -12,11 +12,12 @@
 #include "configsvr/catalog/setup.h"
 #include "configsvr/config_server.h"
 #include "configsvr/tools/fault_command.h"
+#include "configsvr/tools/forecast_command.h"
 #include "configsvr/shards/shard_sets.h"
 
 enum { STOP_TURN_MS = 5, STOP_TURNS = 1000 };
 
-static const struct command *const tables[] = {config_commands, config_fault_commands, NULL};
+static const struct command *const tables[] = {config_commands, config_fault_commands, config_forecast_commands, NULL};
 
 // --- hooks ---
 

@@ -215,18 +215,26 @@ static int64_t classic_threshold(int64_t chunks) {
   return chunks < 20 ? 2 : chunks < 80 ? 4 : 8;
 }
 
-// Returns true if the two shards lie on opposite sides of the zone's average and differ by at least three chunk sizes.
-// A migration moves at most one chunk size, so it cannot reverse their order.
-static bool is_uneven(const struct policy_input *in, const char *zone, const struct policy_shard *from,
-                      const struct policy_shard *to) {
+static int64_t size_threshold(const struct policy_input *in) {
+  return 3 * in->chunk_bytes;
+}
+
+static int64_t average_size(const struct policy_input *in, const char *zone) {
   int64_t sum = 0, count = 0;
   for (size_t i = 0; i < in->n_shards; i++) {
     if (!has_zone(&in->shards[i], zone)) continue;
     sum += in->shards[i].size;
     count++;
   }
-  int64_t ideal = count ? sum / count : 0;
-  return from->size > ideal && to->size < ideal && from->size - to->size >= 3 * in->chunk_bytes;
+  return count ? sum / count : 0;
+}
+
+// Returns true if the two shards lie on opposite sides of the zone's average and differ by at least three chunk sizes.
+// A migration moves at most one chunk size, so it cannot reverse their order.
+static bool is_uneven(const struct policy_input *in, const char *zone, const struct policy_shard *from,
+                      const struct policy_shard *to) {
+  int64_t ideal = average_size(in, zone);
+  return from->size > ideal && to->size < ideal && from->size - to->size >= size_threshold(in);
 }
 
 static struct share *share_of(const struct plan *p, const struct policy_shard *s) {
@@ -323,7 +331,7 @@ static void balance(struct plan *p) {
   }
 }
 
-// --- the entry point ---
+// --- the passes together ---
 
 // Finds a chunk that contains a zone bound.
 static bool find_crossing(const struct policy_input *in, struct chunk *crossing) {
@@ -338,20 +346,65 @@ static bool find_crossing(const struct policy_input *in, struct chunk *crossing)
   return false;
 }
 
+// Returns the shards, indexed by a chunk's shard_number.
+static struct policy_shard **index_owners(struct arena *a, const struct policy_input *in) {
+  struct policy_shard **owners =
+      arena_zalloc(a, (chunk_map_shard_numbers(in->chunks) + 1) * sizeof(struct policy_shard *));
+  for (size_t i = 0; i < in->n_shards; i++)
+    owners[chunk_map_shard_number(in->chunks, in->shards[i].name)] = &in->shards[i];
+  return owners;
+}
+
 size_t policy_balance(const struct policy_input *in, struct policy_move *moves, struct chunk *crossing) {
   if (find_crossing(in, crossing)) return 0;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct plan p = {.in = in, .moves = moves};
-  p.owners = arena_zalloc(a, (chunk_map_shard_numbers(in->chunks) + 1) * sizeof(struct policy_shard *));
+  struct plan p = {.in = in, .moves = moves, .owners = index_owners(a, in)};
   p.no_recipient = arena_zalloc(a, (in->n_zones + 1) * sizeof *p.no_recipient);
   p.shares = arena_alloc(a, in->n_shards * sizeof *p.shares);
-  for (size_t i = 0; i < in->n_shards; i++) {
-    struct policy_shard *s = &in->shards[i];
-    p.owners[chunk_map_shard_number(in->chunks, s->name)] = s;
+  for (const struct policy_shard *s = in->shards; s < in->shards + in->n_shards; s++)
     p.draining += s->draining && s->available && chunk_map_shard_count(in->chunks, s->name) > 0;
-  }
   if (p.draining) chunk_map_all(in->chunks, drain_chunk, &p);
   for (size_t i = 0; i < in->n_zones; i++) walk_zone(&p, i, fix_zone);
   balance(&p);
   return p.n;
+}
+
+// --- explaining ---
+
+struct examination {
+  const struct policy_input *in;
+  struct policy_shard **owners;
+  struct policy_findings found;
+};
+
+static bool examine_chunk(void *ctx, const struct chunk *c) {
+  struct examination *e = ctx;
+  struct policy_findings *f = &e->found;
+  const struct policy_shard *s = e->owners[c->shard_number];
+  const char *zone = policy_zone_of(e->in, c);
+  if (!s) return true;
+  if (!f->zone && s == f->largest && !has_zone(f->smallest, zone)) f->zone = zone;
+  if (!f->undrained.shard && s->draining && c->jumbo) f->undrained = *c;
+  if ((s->draining || !has_zone(s, zone)) && !least_loaded(e->in, zone, NULL)) f->stranded = *c;
+  return !f->stranded.shard;
+}
+
+static void compare_extremes(const struct policy_input *in, struct policy_findings *f) {
+  const struct policy_shard *to = least_loaded(in, NULL, NULL), *from = NULL;
+  for (const struct policy_shard *s = in->shards; s < in->shards + in->n_shards; s++)
+    if (s != to && !s->draining && (!from || load_of(in, s) > load_of(in, from))) from = s;
+  f->threshold = in->classic ? classic_threshold((int64_t)chunk_map_count(in->chunks)) : size_threshold(in);
+  f->average = average_size(in, NULL);
+  if (!from || !to) return;
+  f->largest = from;
+  f->smallest = to;
+  f->uneven = in->classic ? load_of(in, from) - load_of(in, to) >= f->threshold : is_uneven(in, NULL, from, to);
+}
+
+struct policy_findings policy_examine(const struct policy_input *in) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct examination e = {.in = in, .owners = index_owners(a, in)};
+  compare_extremes(in, &e.found);
+  chunk_map_all(in->chunks, examine_chunk, &e);
+  return e.found;
 }

@@ -39,7 +39,7 @@ struct policy_move {
 
 struct policy_input {
   const struct chunk_map *chunks;
-  struct policy_shard *shards; // in random order, which breaks ties
+  struct policy_shard *shards; // their order breaks ties
   size_t n_shards;
   const struct policy_zone *zones;
   size_t n_zones;
@@ -53,9 +53,22 @@ struct policy_input {
   struct policy_move *prevented;
 };
 
+// What remains wrong with a collection for which policy_balance() finds no migration. All shards must be available.
+struct policy_findings {
+  // The most and the least loaded of the shards that are not draining. Both are NULL unless there are two such shards.
+  const struct policy_shard *largest, *smallest;
+  int64_t threshold;      // the difference that starts a migration, in bytes, or in chunks under the classic policy
+  int64_t average;        // of the sizes of all shards
+  bool uneven;            // the two shards would need a migration if the collection had no zones
+  const char *zone;       // a zone that has a chunk on the largest shard and excludes the smallest one, or NULL
+  struct chunk stranded;  // a chunk that must leave its shard, but that no shard may receive; `shard` is NULL if none
+  struct chunk undrained; // a jumbo chunk of a draining shard; `shard` is NULL if there is none
+};
+
 // Fills `moves`, which must have room for n_shards / 2 elements, and returns their number. If a zone bound lies inside
 // a chunk, that chunk must be split first. The function then returns 0, and sets *crossing unless `crossing` is NULL.
 size_t policy_balance(const struct policy_input *in, struct policy_move *moves, struct chunk *crossing);
+struct policy_findings policy_examine(const struct policy_input *in);
 // Finds the zone bounds inside a chunk, in order, and returns their number, which is at most `limit`.
 size_t policy_zone_bounds_within(const struct policy_input *in, const struct chunk *c, const struct key **out,
                                  size_t limit);

@@ -40,10 +40,15 @@ static void apply_report(void *report) {
   event_signal(&b->changed);
 }
 
+static void question_free(struct balancer_question *q) {
+  bson_destroy(q->forecast);
+  free(q);
+}
+
 static void take_answer(void *question) {
   struct balancer_question *q = question;
   if (q->abandoned) {
-    free(q);
+    question_free(q);
     return;
   }
   q->answered = true;
@@ -137,23 +142,45 @@ bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct er
   return true;
 }
 
-bool balancer_ask(struct operation *op, struct balancer *b, const char *ns, struct collection_balance *out,
-                  struct error *err) {
-  if (!b) return refuse_shutdown(err);
-  struct balancer_question *q = object_new(sizeof *q);
+// Waits for the answer. The caller frees the question only if this function succeeds.
+[[nodiscard]] static bool put_question(struct operation *op, struct balancer *b, struct balancer_question *q,
+                                       struct error *err) {
   q->asker = b;
-  (void)snprintf(q->ns, sizeof q->ns, "%s", ns);
   struct balancer_order *o = order(b, ORDER_ASK);
   o->question = q;
   post(b, o);
   while (!q->answered) {
     if (event_wait(op, &b->changed, err)) continue;
+    if (q->answered) break;
     q->abandoned = true; // take_answer() frees it when the answer arrives
     return false;
   }
-  bool ok = q->ok;
-  if (ok) *out = q->answer;
-  if (!ok) *err = q->err;
-  free(q);
-  return ok;
+  if (q->ok) return true;
+  *err = q->err;
+  question_free(q);
+  return false;
+}
+
+bool balancer_ask(struct operation *op, struct balancer *b, const char *ns, struct collection_balance *out,
+                  struct error *err) {
+  if (!b) return refuse_shutdown(err);
+  struct balancer_question *q = object_new(sizeof *q);
+  (void)snprintf(q->ns, sizeof q->ns, "%s", ns);
+  if (!put_question(op, b, q, err)) return false;
+  *out = q->answer;
+  question_free(q);
+  return true;
+}
+
+bool balancer_forecast(struct operation *op, struct balancer *b, const char *first, const char *last, bson_t *reply,
+                       struct error *err) {
+  if (!b) return refuse_shutdown(err);
+  struct balancer_question *q = object_new(sizeof *q);
+  (void)snprintf(q->ns, sizeof q->ns, "%s", first);
+  (void)snprintf(q->last_ns, sizeof q->last_ns, "%s", last);
+  q->forecast = bson_new();
+  if (!put_question(op, b, q, err)) return false;
+  (void)bson_concat(reply, q->forecast);
+  question_free(q);
+  return true;
 }

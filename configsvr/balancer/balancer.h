@@ -35,5 +35,8 @@ struct collection_balance {
 // Evaluates a collection's balance as a round would. Fails with NamespaceNotSharded if it is not sharded.
 [[nodiscard]] bool balancer_ask(struct operation *op, struct balancer *b, const char *ns,
                                 struct collection_balance *out, struct error *err);
+// Appends what the balancer will do with the sharded collections from `first` to `last`, as forecast.h describes.
+[[nodiscard]] bool balancer_forecast(struct operation *op, struct balancer *b, const char *first, const char *last,
+                                     bson_t *reply, struct error *err);
 
 #endif

@@ -31,8 +31,10 @@ static void run_one(struct operation *op, size_t i, void *ctx) {
                            .wait_for_delete = b->view->settings.wait_for_delete,
                            .secondary_throttle = b->view->settings.secondary_throttle};
   const bson_t *reply;
+  m->started = true;
   m->ok = view_shard_call(op, b->term, m->from, "admin", move_request_command(op->arena, &q), MIGRATION_TIMEOUT_MS,
                           &reply, &m->err);
+  m->ended = true;
 }
 
 // --- after a failure ---

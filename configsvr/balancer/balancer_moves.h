@@ -13,7 +13,7 @@ struct ordered_move {
   int64_t chunk_bytes;
   enum move_reason reason;
   // results
-  bool ok;
+  bool started, ended, ok;
   struct error err;
 };
 

@@ -10,6 +10,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "configsvr/balancer/failed_moves.h"
+#include "configsvr/balancer/forecast.h"
 
 enum { ASK_TIMEOUT_MS = 30000 };
 
@@ -147,7 +148,8 @@ static void answer(struct operation *op, void *arg) {
   struct balancer_term *term = q->term;
   struct balancer_thread *t = term->thread;
   op_deadline_in(op, ASK_TIMEOUT_MS, ERR_ExceededTimeLimit);
-  q->ok = balancer_evaluate(op, term, q->ns, &q->answer, &q->err);
+  q->ok = q->forecast ? forecast_append(op, term, q->ns, q->last_ns, q->forecast, &q->err)
+                      : balancer_evaluate(op, term, q->ns, &q->answer, &q->err);
   q->err.extra = NULL; // it points into this thread's arena
   loop_post(t->daemon_loop, t->take_answer, q);
   balancer_term_unref(term);
@@ -173,7 +175,10 @@ static bool is_question(void *ctx, const struct operation *op) {
 // Answers ORDER_WHERE with a report of the current round. The sender is waiting for that round to end, so a round that
 // is still selecting migrations is interrupted. It could otherwise wait long for a shard that is down.
 static void tell_where(struct balancer_thread *t, uint64_t number) {
-  if (t->running && t->term->selecting) operation_kill(t->running, ERR_BalancerInterrupted);
+  if (t->running && t->term->selecting) {
+    operation_kill(t->running, ERR_BalancerInterrupted);
+    t->woken = true; // the interrupted round may not have read the new settings
+  }
   t->report.answered = number;
   report(t);
 }

@@ -5,12 +5,13 @@
 #include "common/net/remote/remote.h"
 #include "configsvr/balancer/balancer.h"
 
-// A request from balancer_ask(). The daemon's thread creates and frees it, and the balancer's thread owns it in
+// A request from balancer_ask() or balancer_forecast(). The daemon's thread creates and frees it, and the balancer's thread owns it in
 // between.
 struct balancer_question {
   struct balancer *asker;
   struct balancer_term *term; // the term whose view answers the request
-  char ns[256];
+  char ns[256], last_ns[256];
+  bson_t *forecast; // receives the answer of balancer_forecast(); NULL for balancer_ask()
   struct collection_balance answer;
   struct error err;
   bool ok, answered, abandoned;

@@ -1,11 +1,17 @@
 // Reads the balancer's view of the cluster: settings, shards, collections, sizes, chunks and zones.
 #include "configsvr/balancer/balancer_view.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/replica_set_status.h"
 #include "common/sharding/zone_rows.h"
+
+enum { BRIEF_SEARCH_MS = 1000, BRIEF_CALL_MS = 5000 }; // the limits of an impatient view
 
 bool view_config_call(struct operation *op, struct balancer_term *term, const char *db, const bson_t *body,
                       const bson_t **reply, struct error *err) {
@@ -45,12 +51,42 @@ bool view_read_settings(struct operation *op, struct balancer_term *term, struct
          settings_read(docs, n, &v->settings, err);
 }
 
+bool view_in_window(const struct balancer_view *v) {
+  time_t now = time(NULL);
+  struct tm tm;
+  localtime_r(&now, &tm);
+  return settings_in_window(&v->settings, tm.tm_hour * 60 + tm.tm_min);
+}
+
+bool view_may_balance(const struct balancer_view *v) {
+  return v->settings.enabled && view_in_window(v);
+}
+
+// --- the order of a turn ---
+
+// Compares two names by their hashes, so that a further name does not change the order of the others.
+static int compare_in_turn(const char *left, const char *right, const uint64_t *turn) {
+  uint64_t x = fnv1a_64(FNV1A_64_BASIS, left, strlen(left)) ^ hash_mix(*turn);
+  uint64_t y = fnv1a_64(FNV1A_64_BASIS, right, strlen(right)) ^ hash_mix(*turn);
+  return x == y ? strcmp(left, right) : splitmix64(&x) < splitmix64(&y) ? -1 : 1;
+}
+
+static int compare_shards(const void *left, const void *right, void *turn) {
+  return compare_in_turn(((const struct shard_type *)left)->name, ((const struct shard_type *)right)->name, turn);
+}
+
+static int compare_collections(const void *left, const void *right, void *turn) {
+  const struct collection_view *x = left, *y = right;
+  return compare_in_turn(x->type.ns, y->type.ns, turn);
+}
+
 // --- shards ---
 
 bool view_read_shards(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err) {
   struct shard_type *shards;
   if (!shard_registry_all(op, term->shards, true, &shards, &v->n_shards, err)) return false;
-  random_shuffle(shards, v->n_shards, sizeof *shards);
+  if (v->n_shards) qsort_r(shards, v->n_shards, sizeof *shards, compare_shards, &term->turn);
+  v->donations = arena_zalloc(op->arena, v->n_shards * sizeof *v->donations);
   v->shards = arena_zalloc(op->arena, v->n_shards * sizeof *v->shards);
   v->sets = arena_zalloc(op->arena, v->n_shards * sizeof(struct replica_set *));
   for (size_t i = 0; i < v->n_shards; i++) {
@@ -80,7 +116,7 @@ bool view_read_collections(struct operation *op, struct balancer_term *term, con
   for (size_t i = 0; i < *n; i++)
     if (!collection_type_parse(op->arena, docs[i], &(*out)[i].type, err))
       return error_prefix(err, "config.collections");
-  if (!ns) random_shuffle(*out, *n, sizeof **out);
+  if (!ns) qsort_r(*out, *n, sizeof **out, compare_collections, &term->turn);
   return true;
 }
 
@@ -88,7 +124,7 @@ bool view_read_collections(struct operation *op, struct balancer_term *term, con
 
 struct size_query {
   struct arena *arena; // the round's arena
-  const struct balancer_view *view;
+  struct balancer_view *view;
   struct collection_view *list;
   size_t n;
   const bson_t *body;
@@ -137,15 +173,44 @@ static void take_sizes(const struct size_query *q, size_t shard, const bson_t *r
   }
 }
 
+static struct running_migration donation_of(struct arena *a, const char *shard, const bson_t *reply) {
+  bson_t status, chunk, min, max;
+  if (!doc_doc(reply, "migrations", &status) || !doc_bool(&status, "isDonorShard", false))
+    return (struct running_migration){};
+  bool has_range = doc_doc(&status, "chunk", &chunk) && doc_doc(&chunk, "min", &min) && doc_doc(&chunk, "max", &max) &&
+                   !bson_empty(&min) && !bson_empty(&max);
+  return (struct running_migration){.ns = arena_strdup(a, doc_str(&status, "collection", "")),
+                                    .from = shard,
+                                    .to = arena_strdup(a, doc_str(&status, "destination", "")),
+                                    .min = has_range ? doc_copy(a, &min) : NULL,
+                                    .max = has_range ? doc_copy(a, &max) : NULL};
+}
+
+[[nodiscard]] static bool call_within(struct operation *op, struct replica_set *set, const bson_t *body, int64_t ms,
+                                      const bson_t **reply, struct error *err) {
+  int64_t deadline_ms = op->deadline_ms;
+  int32_t code = op->deadline_code;
+  if (ms) op_deadline_in(op, ms, ERR_NetworkTimeout);
+  bool ok = replica_set_call_primary(op, set, "admin", body, VIEW_CALL_TIMEOUT_MS, true, reply, err);
+  op->deadline_ms = deadline_ms;
+  op->deadline_code = code;
+  return ok;
+}
+
 static void ask_size(struct operation *op, size_t shard, void *ctx) {
   struct size_query *q = ctx;
   const bson_t *reply;
-  q->ok[shard] = replica_set_call_primary(op, q->view->sets[shard], "admin", q->body, VIEW_CALL_TIMEOUT_MS, true,
-                                          &reply, &q->errors[shard]);
-  if (q->ok[shard]) take_sizes(q, shard, reply);
+  struct balancer_view *v = q->view;
+  struct error *err = &q->errors[shard];
+  q->ok[shard] = call_within(op, v->sets[shard], q->body, v->impatient ? BRIEF_SEARCH_MS : 0, &reply, err);
+  if (!q->ok[shard] && v->impatient && !replica_set_lacks_primary(v->sets[shard])) // the primary may only be slow
+    q->ok[shard] = call_within(op, v->sets[shard], q->body, BRIEF_CALL_MS, &reply, err);
+  if (!q->ok[shard]) return;
+  take_sizes(q, shard, reply);
+  v->donations[shard] = donation_of(q->arena, v->shards[shard].name, reply);
 }
 
-bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list, size_t n,
+bool view_read_sizes(struct operation *op, struct balancer_view *v, struct collection_view *list, size_t n,
                      struct error *err) {
   if (n == 0 || v->n_shards == 0) return true;
   struct size_query q = {.arena = op->arena, .view = v, .list = list, .n = n, .body = size_command(op->arena, list, n)};
@@ -156,6 +221,7 @@ bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct
   for (size_t i = 0; i < v->n_shards; i++) {
     if (q.ok[i]) continue;
     *err = q.errors[i];
+    v->silent_shard = v->shards[i].name;
     return error_prefix(err, "Could not get the collections' sizes from shard %s", v->shards[i].name);
   }
   return true;
@@ -202,6 +268,10 @@ void view_forget(struct balancer_term *term, const char *ns) {
 }
 
 bool view_open(struct operation *op, struct balancer_term *term, struct collection_view *c, struct error *err) {
+  if (c->kept) {
+    c->routing = routing_ref(c->kept);
+    return true;
+  }
   if (!open_routing(op, term, c, err)) return false;
   if (c->routing->tracked && open_zones(op, term, c, err)) return true;
   if (!c->routing->tracked) error_set(err, ERR_NamespaceNotSharded, "Collection %s was dropped", c->type.ns);
@@ -234,4 +304,19 @@ struct policy_block view_orphan_block(struct arena *a, const struct balancer_vie
                                       size_t i) {
   const struct orphaned_range *o = &c->orphans[i];
   return (struct policy_block){v->shards[o->shard].name, bound_key(a, o->min), bound_key(a, o->max)};
+}
+
+bool view_jumbo_prevents(const struct balancer_view *v, const struct policy_move *m) {
+  return m->chunk.jumbo && (m->reason != REASON_ZONE || !v->settings.attempt_jumbo);
+}
+
+const struct orphaned_range *view_blocking_orphans(struct arena *a, const struct balancer_view *v,
+                                                   const struct collection_view *c, const struct policy_move *m) {
+  const struct orphaned_range *last = NULL;
+  for (size_t i = 0; i < c->n_orphans; i++) {
+    struct policy_block b = view_orphan_block(a, v, c, i);
+    if (policy_block_applies(&b, m->to, &m->chunk) && (!last || c->orphans[i].until_ms > last->until_ms))
+      last = &c->orphans[i];
+  }
+  return last;
 }

@@ -21,6 +21,11 @@ struct balancer_term {
   int64_t last_full_ms;  // when a round last read all collections
   struct buf drained_ns; // the collection of which the last round has drained a chunk, or empty
   struct failed_moves *failures;
+  // Determines the order of the shards and of the collections. It changes after each batch of migrations, so that all
+  // take turns. It stays the same otherwise, so that a forecast finds the order of the next round.
+  uint64_t turn;
+  const struct ordered_move *batch; // the migrations that the running round has chosen
+  size_t n_batch;
   // Reports an array of obstacles to the daemon, in place of the previous one.
   void (*report_obstacles)(struct balancer_thread *t, const bson_t *obstacles);
   int64_t hindered_ms; // the monotonic time since which each round has found obstacles, or 0
@@ -30,13 +35,22 @@ struct balancer_term {
   bool selecting;      // a round is running but has started no migration, so it may be interrupted
 };
 
+struct running_migration { // `ns` is NULL if there is none
+  const char *ns, *from, *to;
+  const bson_t *min, *max; // NULL until the donor has determined both
+};
+
 struct balancer_view {
   struct balancer_settings settings;
   int64_t throttling_ms, interval_ms, merge_interval_ms; // the node's parameters
   bool classic;
-  struct policy_shard *shards; // in random order, so that ties are broken randomly
+  struct policy_shard *shards; // in the order of the term's turn, which breaks ties
   struct replica_set **sets;   // in the same order as `shards`
   size_t n_shards;
+  bool impatient; // view_read_sizes() gives up on a shard within seconds, because a user is waiting
+  // view_read_sizes() sets these fields.
+  struct running_migration *donations; // the migration of which each shard is the donor, whoever has requested it
+  const char *silent_shard;            // the shard that has made it fail, or NULL
 };
 
 // A range that a shard cannot receive, because it still has orphans there.
@@ -56,18 +70,26 @@ struct collection_view {
   size_t n_zones;
   struct orphaned_range *orphans;
   size_t n_orphans, orphans_capacity;
+  // Only a rehearsal (selection.h) sets the remaining fields.
+  struct routing *kept;          // the table with the rehearsed splits, which view_open() uses; op's arena owns it
+  bool splits, releases_orphans; // the balancer will do this before it migrates a chunk
+  bool settled;                  // a further round would only repeat the last one
+  struct policy_move prevented;
 };
 
 [[nodiscard]] bool view_read_settings(struct operation *op, struct balancer_term *term, struct balancer_view *v,
                                       struct error *err);
 [[nodiscard]] bool view_read_shards(struct operation *op, struct balancer_term *term, struct balancer_view *v,
                                     struct error *err);
-// Reads up to `most` collections in the order of their names, from `ns` on. If `ns` is NULL, reads all in random order.
+// Reads up to `most` collections in the order of their names, from `ns` on. If `ns` is NULL, reads all in the order of
+// the term's turn.
 [[nodiscard]] bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns, int64_t most,
                                          struct collection_view **out, size_t *n, struct error *err);
+bool view_in_window(const struct balancer_view *v);
+bool view_may_balance(const struct balancer_view *v);   // Returns false if the settings forbid migrations now.
 bool view_is_balanced(const struct collection_view *c); // Returns false if the collection's flags exempt it.
 // Asks every shard for the sizes and the orphans of these collections.
-[[nodiscard]] bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list,
+[[nodiscard]] bool view_read_sizes(struct operation *op, struct balancer_view *v, struct collection_view *list,
                                    size_t n, struct error *err);
 // Loads the collection's chunks and zones. view_close() releases the routing table.
 [[nodiscard]] bool view_open(struct operation *op, struct balancer_term *term, struct collection_view *c,
@@ -80,6 +102,11 @@ int64_t view_chunk_bytes(const struct balancer_view *v, const struct collection_
 // Returns the block that element i of c->orphans causes.
 struct policy_block view_orphan_block(struct arena *a, const struct balancer_view *v, const struct collection_view *c,
                                       size_t i);
+// Returns true if the jumbo flag has caused the policy's `prevented` migration, and false if a block has.
+bool view_jumbo_prevents(const struct balancer_view *v, const struct policy_move *m);
+// Returns the orphans that block the migration longest, or NULL.
+const struct orphaned_range *view_blocking_orphans(struct arena *a, const struct balancer_view *v,
+                                                   const struct collection_view *c, const struct policy_move *m);
 // Run a command on a shard or on the config servers.
 [[nodiscard]] bool view_shard_call(struct operation *op, struct balancer_term *term, const char *shard, const char *db,
                                    const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);

@@ -66,6 +66,25 @@ static bool is_read_by_secondary(struct operation *op, struct remotes *remotes, 
          (doc_i64(reply, "nModified", 0) > 0 || error_set(err, ERR_OperationFailed, "The task was not changed"));
 }
 
+static bool may_release(struct operation *op, const struct balancer_view *v, const struct collection_view *c, size_t i,
+                        struct remotes *remotes, struct map *silent) {
+  const struct orphaned_range *o = &c->orphans[i];
+  return o->until_ms && blocks_drain(op->arena, v, c, i) &&
+         !is_read_by_secondary(op, remotes, v->sets[o->shard], c->type.ns, o, silent);
+}
+
+bool drain_orphans_rehearse(struct operation *op, const struct balancer_view *v, struct collection_view *c,
+                            struct remotes *remotes) {
+  if (!c->n_orphans || !has_draining_shard(v)) return false;
+  struct map *silent = map_new();
+  size_t kept = 0, before = c->n_orphans;
+  for (size_t i = 0; i < before; i++)
+    if (!may_release(op, v, c, i, remotes, silent)) c->orphans[kept++] = c->orphans[i];
+  map_free(silent, NULL);
+  c->n_orphans = kept;
+  return kept < before;
+}
+
 bool drain_orphans_release(struct operation *op, const struct balancer_view *v, const struct collection_view *c,
                            struct remotes *remotes) {
   if (!c->n_orphans || !has_draining_shard(v)) return false;
@@ -75,9 +94,7 @@ bool drain_orphans_release(struct operation *op, const struct balancer_view *v, 
     const struct orphaned_range *o = &c->orphans[i];
     const char *shard = v->shards[o->shard].name;
     struct error err = {0};
-    if (!o->until_ms || !blocks_drain(op->arena, v, c, i) ||
-        is_read_by_secondary(op, remotes, v->sets[o->shard], c->type.ns, o, silent))
-      continue;
+    if (!may_release(op, v, c, i, remotes, silent)) continue;
     if (!end_delay(op, v->sets[o->shard], o, &err)) {
       log_warn("BALANCER", "Failed to end the delay of orphans that block a drain; retrying",
                "namespace:s shard:s error:e", c->type.ns, shard, &err);

@@ -10,5 +10,9 @@
 // open. May yield.
 bool drain_orphans_release(struct operation *op, const struct balancer_view *v, const struct collection_view *c,
                            struct remotes *remotes);
+// Removes from c->orphans those whose delay drain_orphans_release() would end, and changes nothing on the shards.
+// Returns true if it has removed any. May yield.
+bool drain_orphans_rehearse(struct operation *op, const struct balancer_view *v, struct collection_view *c,
+                            struct remotes *remotes);
 
 #endif

@@ -91,6 +91,12 @@ bool failed_moves_has(const struct failed_moves *f, const char *ns) {
   return false;
 }
 
+const char *failed_moves_error(const struct failed_moves *f, const char *ns, const char *from) {
+  for (const struct failure *x = f->all; x < f->all + f->n; x++)
+    if (x->series && !strcmp(x->ns, ns) && !strcmp(x->from, from)) return x->error;
+  return NULL;
+}
+
 size_t failed_moves_blocks(const struct failed_moves *f, struct arena *a, const char *ns, struct policy_block *out) {
   size_t n = 0;
   for (const struct failure *x = f->all; x < f->all + f->n && clock_mono_ms() - x->at_ms < BLOCK_MS; x++) {

@@ -17,6 +17,8 @@ void failed_moves_forget(struct failed_moves *f, const char *ns);
 void failed_moves_keep_only(struct failed_moves *f, const struct collection_view *list, size_t n);
 
 bool failed_moves_has(const struct failed_moves *f, const char *ns);
+// Returns the error with which the donor's last migration of the collection has failed, or NULL. Copy it before you yield.
+const char *failed_moves_error(const struct failed_moves *f, const char *ns, const char *from);
 // Returns the number of blocks for the collection's failures of the last minute. Stores the blocks with the newest first,
 // unless `out` is NULL. A later call never finds more of them unless a failure is added.
 size_t failed_moves_blocks(const struct failed_moves *f, struct arena *a, const char *ns, struct policy_block *out);

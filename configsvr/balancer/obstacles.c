@@ -48,22 +48,10 @@ static void add_jumbo(struct obstacles *o, const struct collection_view *c, cons
   obstacles_add(o, row);
 }
 
-// Returns the orphans that block the migration longest, or NULL.
-static const struct orphaned_range *blocking_orphans(const struct obstacles *o, const struct collection_view *c,
-                                                     const struct policy_move *m) {
-  const struct orphaned_range *last = NULL;
-  for (size_t i = 0; i < c->n_orphans; i++) {
-    struct policy_block b = view_orphan_block(o->arena, o->view, c, i);
-    if (policy_block_applies(&b, m->to, &m->chunk) && (!last || c->orphans[i].until_ms > last->until_ms))
-      last = &c->orphans[i];
-  }
-  return last;
-}
-
 void obstacles_add_prevented(struct obstacles *o, const struct collection_view *c, const struct policy_move *m) {
-  const struct orphaned_range *orphans = blocking_orphans(o, c, m);
+  const struct orphaned_range *orphans = view_blocking_orphans(o->arena, o->view, c, m);
   const bson_t *min, *max;
-  if (m->chunk.jumbo && (m->reason != REASON_ZONE || !o->view->settings.attempt_jumbo)) {
+  if (view_jumbo_prevents(o->view, m)) {
     add_jumbo(o, c, m);
     return;
   }

@@ -4,9 +4,11 @@
 // the balancer and the shard would compute different split points.
 //
 // With `withOrphans: true`, each row also has `orphans: [{_id, min, max, delayMs}]`. These are the ranges whose
-// orphans would outlast much of a recipient's wait. `delayMs` is 0 if only a reader keeps them.
+// orphans would outlast much of a recipient's wait. `delayMs` is 0 if only a reader keeps them. The reply then
+// also describes a running migration in the field `migrations`, as serverStatus does.
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "shardd/migration/migrations.h"
 #include "shardd/ranges/range_deleter.h"
 
 enum { MAX_ORPHAN_BYTES = 4 * 1024 * 1024 }; // the limit for one reply
@@ -61,6 +63,7 @@ static int64_t owned_size(const struct shard *sh, const uint8_t uuid[16]) {
     bson_array_add(&out, row);
   }
   bson_append_array_end(reply, &stats);
+  if (doc_bool(r->body, "withOrphans", false)) migrations_status(sh->migrations, reply);
   return true;
 }
 
