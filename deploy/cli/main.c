@@ -83,8 +83,9 @@ static const struct launcher_command commands[] = {
          "The exit code is 1 if a replica set has no primary, if no router runs, if the cluster is still "
          "starting, or if a launcher has seen a daemon die unexpectedly. Below the table, the command names each "
          "problem that does not end by itself, with its remedy."},
-    {"chunks", "[NAMESPACE]", "Show each chunk's range, version, shard and SQLite file, and the stale routers.",
-     chunks_groups, 1, command_chunks, .example = "shop.orders", .page = "sharding.md#chunks-on-disk",
+    {"chunks", "[NAMESPACE]",
+     "Show the chunks with their SQLite files, the stale routers, and the balancer's next step.", chunks_groups, 1,
+     command_chunks, .example = "shop.orders", .page = "sharding.md#chunks-on-disk",
      .details =
          "Without NAMESPACE, the command shows every sharded collection. It changes nothing, and it refreshes no "
          "routing table. A shard that is down is marked, and the exit code stays 0."},

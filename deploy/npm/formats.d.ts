@@ -986,8 +986,57 @@ export interface CollectionChunks {
   shards: { name: string; primary?: string; directory?: string; error?: string }[];
   /** Each router, with the version that it has cached. */
   routers: { name: string; table: RoutingTableState; version?: string }[];
-  /** With `--find` on a sharded collection, the path of the file for that key. `chunks` then has one element, and `incoming` and `orphans` are empty. */
+  /** With `--find` and a whole shard key, the path of the file for that key. `chunks` then has one element, and `incoming` and `orphans` are empty. */
   file?: string;
+  /** With `--find` and a prefix of the shard key, that prefix. `chunks` then has every chunk that can hold it, and `incoming` and `orphans` are empty. */
+  prefix?: Record<string, unknown>;
+  /** What the balancer will do with a sharded collection. It is missing with `--find`. */
+  balancer?: BalancerForecast;
+}
+
+export interface BalancerForecast {
+  state: BalancerState;
+  /** The explanation, whose wording can change. */
+  text: string;
+  /**
+   * The migrations of this collection that the balancer starts next, all at once. In the states `stopped` and `window`, it starts them when
+   * it runs again. The bounds are those of the chunk. If the chunk exceeds the chunk size, only its lower part migrates.
+   */
+  next: (BalancerMigration & { reason: 'draining' | 'zoneViolation' | 'chunksImbalance' })[];
+  /** The running migrations of this collection, including manual ones. */
+  running: BalancerMigration[];
+  /** The extremes among the shards that are not draining, and the difference that starts a migration. They are missing unless two such shards are known. */
+  largest?: ShardLoad & { shard: string };
+  smallest?: ShardLoad & { shard: string };
+  threshold?: ShardLoad;
+}
+
+export type BalancerState =
+  | 'stopped' // The balancer is stopped. This state and the next two take precedence over the others.
+  | 'disabled' // Balancing or migrations are disabled for this collection.
+  | 'window' // The balancer is outside its `activeWindow`.
+  | 'next' // The balancer will start the migrations in `next`.
+  | 'migrating' // A range of this collection is migrating, and the balancer decides afterwards.
+  | 'waiting' // The collection needs a migration, but another collection comes first.
+  | 'balanced' // The collection needs no migration.
+  | 'jumbo' // A jumbo chunk prevents a migration.
+  | 'zone' // A zone prevents a migration.
+  | 'orphans' // A migration must wait for a range deletion on its recipient.
+  | 'unavailable' // A shard does not reply, so the balancer starts no migration.
+  | 'unknown'; // The config servers did not answer, or they run an older release.
+
+export interface BalancerMigration {
+  from: string;
+  to: string;
+  /** The bounds are missing for a running migration whose donor has not determined them yet. */
+  min?: Record<string, unknown>;
+  max?: Record<string, unknown>;
+}
+
+/** It has `chunks` under `balancerClassicPolicy`, and otherwise `bytes`, without orphans. */
+export interface ShardLoad {
+  bytes?: number;
+  chunks?: number;
 }
 
 export interface ChunkRange {

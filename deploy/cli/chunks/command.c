@@ -17,7 +17,9 @@
 #include "deploy/cli/watch/output.h"
 
 static const struct option chunks_options[] = {
-    STRING("find", "DOCUMENT", "Show the chunk and the file for this shard key, such as '{customerId: 7}'."),
+    STRING("find", "DOCUMENT",
+           "Show the chunk and the file for this shard key, such as '{customerId: 7}', or all chunks for a prefix of "
+           "the key."),
     FLAG("all", "List every chunk and file. By default, a collection with more than 40 rows is summarized."),
     {0},
 };

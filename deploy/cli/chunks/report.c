@@ -9,7 +9,7 @@
 
 // Without --all, these limits apply. The help of that option names the first.
 enum { MAX_ROWS = 40, MAX_FILES = 3, MAX_VALUE_WIDTH = 36 };
-enum { MAX_COLUMNS = 6 };
+enum { MAX_COLUMNS = 6, TEXT_WIDTH = 100 };
 
 struct report {
   struct arena *arena;
@@ -231,12 +231,15 @@ static void print_routers(const struct report *r) {
 static void print_heading(const struct report *r, struct totals chunks) {
   struct arena *a = r->arena;
   const char *ns = text_plain(a, doc_str(r->collection, "ns", ""));
-  bson_t key;
+  bson_t key, prefix;
   if (!doc_doc(r->collection, "key", &key)) {
     buf_printf(r->out, "%s is not sharded.\n", ns);
     return;
   }
   buf_printf(r->out, "%s is sharded by %s.", ns, text_plain(a, doc_text(a, &key)));
+  if (doc_doc(r->collection, "prefix", &prefix))
+    buf_printf(r->out, " %s can hold documents with %s.", text_count(a, chunks.ranges, "chunk"),
+               text_plain(a, doc_text(a, &prefix)));
   if (!r->style.one_chunk)
     buf_printf(r->out, " It has %s%s%s.", text_count(a, chunks.ranges, "chunk"), chunks.incomplete ? "" : " with ",
                chunks.incomplete ? "" : text_count(a, chunks.documents, "document"));
@@ -253,12 +256,20 @@ static void print_found_file(const struct report *r) {
              text_plain(r->arena, shown_path(r, doc_str(r->collection, "file", ""))));
 }
 
+static void print_forecast(const struct report *r) {
+  bson_t balancer;
+  if (!doc_doc(r->collection, "balancer", &balancer)) return;
+  buf_add_byte(r->out, '\n');
+  text_add_wrapped(r->out, text_plain(r->arena, doc_str(&balancer, "text", "")), 0, TEXT_WIDTH);
+}
+
 void chunk_report_add(struct buf *out, const bson_t *collection, struct report_style style) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const struct report r = {a, out, collection, style};
   struct totals chunks = sum_ranges(&r, "chunks", NULL);
   bool summarized = !style.all && chunks.ranges + sum_ranges(&r, "orphans", NULL).ranges > MAX_ROWS;
   print_heading(&r, chunks);
+  print_forecast(&r);
   if (summarized)
     print_summary(&r);
   else

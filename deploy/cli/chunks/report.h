@@ -9,7 +9,7 @@
 
 struct report_style {
   bool all;         // nothing is summarized or shortened
-  bool one_chunk;   // --find has selected the chunk
+  bool one_chunk;   // --find has selected the chunks
   const char *base; // the paths below this directory are shown relative to it; may be NULL
 };
 

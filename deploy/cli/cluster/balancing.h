@@ -14,8 +14,8 @@ struct cluster_access {
 
 // Stores --chunkSize in config.settings, if it was given. May yield.
 [[nodiscard]] bool balancing_set_chunk_size(struct operation *op, struct fleet *f, struct error *err);
-// Returns lines that say which data will move to one more shard, or why none will. Call it before the shard is added.
-// May yield.
+// Returns the balancer's forecast for the first few collections. Each line begins with a newline. Call it after a shard
+// was added. May yield.
 const char *balancing_forecast(struct operation *op, const struct cluster_access *c);
 // Fails if the balancer will move none of the chunks on a draining shard, and names the cause. May yield.
 [[nodiscard]] bool balancing_check_draining(struct operation *op, const struct cluster_access *c, const char *shard,

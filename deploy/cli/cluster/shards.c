@@ -52,10 +52,10 @@ bool shards_command(struct operation *op, const struct cluster_access *c, const 
 bool shard_add_set(struct operation *op, const struct cluster_access *c, const char *name, const char *address,
                    bson_t *reply, struct error *err) {
   const bson_t *result;
-  const char *forecast = balancing_forecast(op, c);
   if (!shards_command(op, c, "addShard", address, &result, err)) return false;
+  const char *forecast = balancing_forecast(op, c);
   BSON_APPEND_UTF8(reply, "shard", name);
-  return BSON_APPEND_UTF8(reply, "text", arena_printf(op->arena, "%s was added as %s. %s", name, address, forecast));
+  return BSON_APPEND_UTF8(reply, "text", arena_printf(op->arena, "%s was added as %s.%s", name, address, forecast));
 }
 
 bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {

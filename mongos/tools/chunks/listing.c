@@ -32,7 +32,8 @@ struct listing {
   const struct listing_request *request;
   struct routing *routing;
   const bson_t *pattern;
-  const bson_t *point; // the shard key of request->find, or NULL
+  const bson_t *point;  // the shard key of request->find, or NULL
+  const bson_t *prefix; // the leading fields of the shard key, unhashed, if request->find has only those, or NULL
   struct row *rows;
   size_t n_rows, capacity, bytes;
   const bson_t *rest; // the lower bound of the first chunk that is not listed, or NULL
@@ -101,26 +102,72 @@ static bool add_chunk(void *ctx, const struct chunk *c) {
   return true;
 }
 
-// Requires every field, although a stored document may lack one. A misspelled name would otherwise select a wrong file.
-[[nodiscard]] static bool select_point(struct listing *l, const struct shard_key *key, struct error *err) {
-  bson_t *nested = arena_bson(l->arena);
-  const bson_t *find = l->request->find;
-  for (size_t i = 0; i < key->n; i++) {
+static bool find_field(const bson_t *find, const char *path, bson_iter_t *field) {
+  bson_iter_t it;
+  return doc_get(find, path, field) || (bson_iter_init(&it, find) && bson_iter_find_descendant(&it, path, field));
+}
+
+// Copies the shard key's fields from request->find. Fails unless they form a prefix of the key. A stored document may
+// lack a field, but a missing field does not count as null here, because a misspelled name would select a wrong file.
+[[nodiscard]] static bool read_prefix(const struct listing *l, const struct shard_key *key, bson_t *prefix,
+                                      struct error *err) {
+  const char *missing = NULL;
+  bool has_gap = false;
+  for (size_t i = 0; i < key->n && !has_gap; i++) {
     bson_iter_t it, field;
-    if (!doc_get(find, key->paths[i], &field) &&
-        !(bson_iter_init(&it, find) && bson_iter_find_descendant(&it, key->paths[i], &field)))
-      return error_set(err, ERR_BadValue, "--find needs the field %s, because the shard key of %s is %s.",
-                       key->paths[i], l->request->ns, doc_text(l->arena, key->pattern));
-    bson_t *equality = DOC_BEGIN(nested, key->paths[i]);
-    doc_append_iter(equality, "$eq", &field);
-    bson_append_document_end(nested, equality);
+    if (!find_field(l->request->find, key->paths[i], &field)) {
+      if (!missing) missing = key->paths[i];
+      continue;
+    }
+    has_gap = missing != NULL;
     const bson_t *value = ITER_DOC(&field);
     if (doc_first(value, &it) && *bson_iter_key(&it) == '$')
       return error_set(err, ERR_BadValue, "--find needs a value for %s, and not a condition.", key->paths[i]);
+    doc_append_iter(prefix, key->paths[i], &field);
   }
-  const struct match *m = match_parse(l->arena, nested, &(struct match_options){0}, err);
-  return m && (shard_key_of_filter(key, l->arena, m, &l->point) ||
-               error_set(err, ERR_BadValue, "%s is not a valid value of the shard key.", doc_text(l->arena, find)));
+  return (!has_gap && !bson_empty(prefix)) ||
+         error_set(err, ERR_BadValue, "--find needs the field %s, because the shard key of %s is %s.", missing,
+                   l->request->ns, doc_text(l->arena, key->pattern));
+}
+
+// Returns the lowest or the highest shard key that begins with the first n fields. A hash is always a 64-bit integer.
+static const bson_t *complete_key(struct arena *a, const struct shard_key *key, const bson_t *start, size_t n,
+                                  bool highest) {
+  bson_t *out = arena_bson(a);
+  (void)bson_concat(out, start);
+  for (size_t i = n; i < key->n; i++) {
+    if (key->hashed == (int)i)
+      BSON_APPEND_INT64(out, key->paths[i], highest ? INT64_MAX : INT64_MIN);
+    else
+      (void)(highest ? bson_append_maxkey : bson_append_minkey)(out, key->paths[i], -1);
+  }
+  return out;
+}
+
+// Sets the inclusive bounds of the shard keys that request->find selects.
+[[nodiscard]] static bool select_keys(struct listing *l, const struct shard_key *key, const bson_t **low,
+                                      const bson_t **high, struct error *err) {
+  bson_t *prefix = arena_bson(l->arena), *filter = arena_bson(l->arena);
+  if (!read_prefix(l, key, prefix, err)) return false;
+  for (bson_iter_t it = doc_iter(prefix); bson_iter_next(&it);) {
+    const char *path = bson_iter_key(&it);
+    bson_t *equality = DOC_BEGIN(filter, path);
+    doc_append_iter(equality, "$eq", &it);
+    bson_append_document_end(filter, equality);
+  }
+  struct shard_key leading = *key;
+  const bson_t *start;
+  leading.n = bson_count_keys(prefix);
+  const struct match *m = match_parse(l->arena, filter, &(struct match_options){0}, err);
+  if (!m) return false;
+  if (!shard_key_of_filter(&leading, l->arena, m, &start))
+    return error_set(err, ERR_BadValue, "%s is not a valid value of the shard key.",
+                     doc_text(l->arena, l->request->find));
+  l->point = leading.n == key->n ? start : NULL;
+  l->prefix = l->point ? NULL : prefix;
+  *low = complete_key(l->arena, key, start, leading.n, false);
+  *high = complete_key(l->arena, key, start, leading.n, true);
+  return true;
 }
 
 [[nodiscard]] static bool select_chunks(struct operation *op, struct listing *l, struct error *err) {
@@ -129,18 +176,16 @@ static bool add_chunk(void *ctx, const struct chunk *c) {
   uint8_t uuid[16];
   bson_t from;
   l->n_rows = l->bytes = 0;
-  l->rest = l->point = NULL;
+  l->rest = l->point = l->prefix = NULL;
   if (next && !(r->tracked && doc_uuid(next, "uuid", uuid) && !memcmp(uuid, r->collection.uuid, sizeof uuid) &&
                 doc_doc(next, "min", &from) && shard_key_is_bound(chunk_map_key(r->chunks), &from)))
     return error_set(err, ERR_ConflictingOperationInProgress, "%s has changed while it was listed. Try again.", r->ns);
   if (!r->tracked) return select_untracked(op, l, err);
   const struct shard_key *key = chunk_map_key(r->chunks);
-  const bson_t *low = next ? &from : shard_key_global_min(key, l->arena), *high = shard_key_global_max(key, l->arena);
+  const bson_t *low = shard_key_global_min(key, l->arena), *high = shard_key_global_max(key, l->arena);
   l->pattern = r->collection.key;
-  if (l->request->find && is_sharded(r)) {
-    if (!select_point(l, key, err)) return false;
-    low = high = l->point;
-  }
+  if (l->request->find && is_sharded(r) && !select_keys(l, key, &low, &high, err)) return false;
+  if (next) low = &from;
   chunk_map_each(r->chunks, bound_point(l->arena, low), bound_point(l->arena, high), add_chunk, l);
   return true;
 }
@@ -148,7 +193,7 @@ static bool add_chunk(void *ctx, const struct chunk *c) {
 // --- the shards ---
 
 static const bson_t *files_request(struct arena *a, const struct listing *l, struct shard_part *part) {
-  bool with_tasks = l->routing->tracked && !l->request->next && !l->point;
+  bool with_tasks = l->routing->tracked && !l->request->next && !l->point && !l->prefix;
   bson_t *body = arena_bson(a), range;
   BCON_APPEND(body, "_shardletRangeFiles", BCON_UTF8(l->request->ns), "key", BCON_DOCUMENT(l->pattern), "count",
               BCON_BOOL(true), "tasks", BCON_BOOL(with_tasks));
@@ -300,12 +345,13 @@ bool listing_append(struct operation *op, const struct cluster_outline *cluster,
     const struct shard_part *part = l.n_rows ? find_shard(&l, l.rows[0].chunk.shard) : NULL;
     if (!part || (part->reply && !doc_has(part->reply, "directory"))) return not_found(&l, err);
   }
-  BCON_APPEND(out, "ns", BCON_UTF8(request->ns), "sharded", BCON_BOOL(is_sharded(l.routing)));
+  BSON_APPEND_BOOL(out, "sharded", is_sharded(l.routing));
   if (is_sharded(l.routing)) BSON_APPEND_DOCUMENT(out, "key", l.pattern);
   if (l.routing->tracked) {
     struct chunk_version v = chunk_map_version(l.routing->chunks);
     BSON_APPEND_UTF8(out, "version", arena_printf(l.arena, "%u|%u", v.major, v.minor));
   }
+  if (l.prefix) BSON_APPEND_DOCUMENT(out, "prefix", l.prefix);
   append_chunks(&l, out);
   append_copies(&l, "incoming", true, out);
   append_copies(&l, "orphans", false, out);

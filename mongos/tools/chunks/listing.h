@@ -16,14 +16,14 @@ struct cluster_outline {
 
 struct listing_request {
   const char *ns;
-  const bson_t *find; // a document whose chunk is the only one to list, or NULL
+  const bson_t *find; // a shard key or a prefix of one, whose chunks are the only ones to list, or NULL
   const bson_t *next; // the result of an earlier call for this collection, or NULL
   size_t bytes;       // the approximate limit on the size of the chunks' rows; at least one chunk is listed
 };
 
-// Appends the fields of a collection to `out`. Sets *next to the position at which to continue, or to NULL after the
-// last chunk. Fails with NamespaceNotFound, with BadValue if `find` lacks the shard key, or if the config servers cannot
-// be read. A shard or a router that fails is only marked. May yield.
+// Appends the fields of a collection that follow `ns` to `out`. Sets *next to the position at which to continue, or to
+// NULL after the last chunk. Fails with NamespaceNotFound, with BadValue if `find` is no prefix of the shard key, or if
+// the config servers cannot be read. A shard or a router that fails is only marked. May yield.
 [[nodiscard]] bool listing_append(struct operation *op, const struct cluster_outline *cluster,
                                   const struct listing_request *request, bson_t *out, const bson_t **next,
                                   struct error *err);

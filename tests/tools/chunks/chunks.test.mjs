@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, test } from 'node:test';
-import { Long, ObjectId, UUID } from 'mongodb';
+import { Long, MaxKey, MinKey, ObjectId, UUID } from 'mongodb';
 import { quickToo } from '../../support/environment.mjs';
 import { program, shardlet, start } from '../../support/program.mjs';
 import { range, startForFaults } from '../../support/suite-cluster.mjs';
@@ -124,7 +124,7 @@ test('a merged chunk lists its files until they are merged too', quickToo(), asy
   assert.ok(!fileNames(before).includes(merged));
 });
 
-test('--find accepts the values of mongosh, and rejects an incomplete key', quickToo(), async () => {
+test('--find accepts the values of mongosh, and rejects a key without its first field', quickToo(), async () => {
   const id = new ObjectId(), uuid = new UUID(), date = new Date('2026-01-02T03:04:05Z');
   const values = [[`ObjectId('${id}')`, id], [`UUID("${uuid}")`, uuid], [`ISODate('${date.toISOString()}')`, date], ["Long('7')", 7], ['-1.5', -1.5],
     [String.raw`'it\'s "a": b'`, 'it\'s "a": b'], ['null', null], [`{"$oid": "${id}"}`, id]];
@@ -143,6 +143,24 @@ test('--find accepts the values of mongosh, and rejects an incomplete key', quic
     assert.match(result.stderr, message);
     assert.equal(result.code, code, result.stderr);
   }
+});
+
+test('--find with a prefix lists every chunk that can hold it', quickToo(), async () => {
+  const documents = range(40).map(i => ({ t: i % 4, k: i, n: i })), hashOf = async value =>
+    (await admin.aggregate([{ $documents: [{ hash: { $toHashedIndexKey: value } }] }], { promoteLongs: false }).next()).hash;
+  const listed = async (ns, text) => (await chunks.one(ns, '--find', text)).chunks.map(chunk => chunk.documents);
+  const last = await create('hashedLast', { t: 1, k: 'hashed' }, documents), leading = await create('hashedFirst', { t: 'hashed', k: 1, n: 1 }, documents);
+  for (const k of [new MinKey(), Long.ZERO, new MaxKey()]) await admin.command({ split: last, middle: { t: 1, k } });
+  const halves = await listed(last, '{t: 1}');
+  assert.deepEqual([halves.length, halves[0] + halves[1]], [2, 10]);
+  assert.deepEqual(await listed(last, '{t: 2}'), [20]);
+  assert.match(await chunks.text(last, '--find', '{t: 1}'), /2 chunks can hold documents with \{ t: 1 \}/);
+
+  const t = await hashOf(2);
+  for (const k of [new MinKey(), 10, 100]) await admin.command({ split: leading, middle: { t, k, n: new MinKey() } });
+  assert.deepEqual((await listed(leading, '{t: 2}')).slice(0, -1), [2, 8]);
+  assert.deepEqual(await listed(leading, '{t: 2, k: 10}'), [8]);
+  assert.match((await shardlet(['chunks', leading, '--find', '{t: 2, n: 1}', '--data', cluster.data])).stderr, /needs the field k,/);
 });
 
 test('it shows the file of an unsharded collection only on request', quickToo(), async () => {

@@ -49,7 +49,8 @@ test('it needs a login with the role clusterMonitor', async t => {
   await fill(client);
   for (const role of ['clusterMonitor', 'read']) await client.db('admin').command({ createUser: role, pwd: 'p', roles: [role] });
   for (const chunks of [chunksOf(['--data', data], root), chunksOf(['--uri', uri('clusterMonitor:p@')])]) {
-    const { chunks: rows, routers } = await chunks.one();
+    const { chunks: rows, routers, balancer } = await chunks.one();
+    assert.equal(balancer.state, 'stopped');
     assert.deepEqual([...outline(rows), ...routers.map(router => router.table)], ['-Infinity Infinity sh1 10', 'current', 'none']);
   }
   for (const [login, message] of [['', /requires a login/], ['read:p@', /needs the role clusterMonitor/], ['read:x@', /rejected the user name/]]) {
@@ -83,6 +84,7 @@ test('it finds the routers of the compose file', async t => {
   await cluster.client.db('shop').collection('c').insertOne({ k: 1 });
   const listing = await chunks.one();
   assert.equal(listing.routers.length, 2);
+  assert.match(listing.balancer.text, /is balanced/);
   assert.equal(listing.chunks[0].documents, 1);
   await compareWithFiles(listing);
 });

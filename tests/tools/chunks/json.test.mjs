@@ -20,6 +20,7 @@ test('chunks prints the chunks, their files and the routers', async t => {
       ns, sharded: true, key: { k: 1 }, version: '2|0', chunks: [{ ...range, shard: 'sh2', version: '2|0' }],
       orphans: [{ ...range, shard: 'sh1' }], incoming: { length: 0 }, shards: [{ name: 'sh1', primary: 'sh1', directory: String }],
       routers: [{ name: 'mongos', table: 'current', version: '2|0' }],
+      balancer: { state: 'balanced', text: String, next: { length: 0 }, running: { length: 0 }, largest: { shard: 'sh2', bytes: Number } },
     }],
   });
   assertFields(await run(ns, '--find', '{k: 1}'), { collections: [{ file: String, chunks: { length: 1 } }] });

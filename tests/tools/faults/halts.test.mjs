@@ -142,7 +142,7 @@ test('add-shard and remove-shard use the spare replica set of the compose file',
   await member.stop();
   assert.match((await run('add-shard')).stderr, /sh3 is not running.*--profile sh3 up/s);
   await member.start();
-  assert.match((await run('add-shard')).stdout, /^sh3 was added as .*shop\.c stays/s);
+  assert.match((await run('add-shard')).stdout, /^sh3 was added as .*shop\.c: .*The collection is balanced/s);
   assert.match((await run('add-shard')).stderr, /already a shard/);
 
   // sh1 keeps the orphans of this range for a quarter of an hour, unless remove-shard hurries their deletion.

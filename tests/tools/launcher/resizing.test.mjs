@@ -32,10 +32,12 @@ test('add-shard and remove-shard explain themselves, and up skips a removed shar
   await withClient(cluster, async (admin, c) => {
     const configure = options => admin.command({ configureCollectionBalancing: 'app.c', ...options });
     await load(admin, c);
-    assert.match(await run('shards', 'add-shard'), /Nothing will move.*app\.c stays.* 3\.8 MB.* 384 MB.*--chunkSize/s);
+    assert.match(await run('shards', 'add-shard'), /app\.c: The collection is balanced.* 3\.8 MiB.* 384 MiB.*--chunkSize/s);
     await until(async () => (await admin.command({ removeShard: 'sh2' })).state === 'completed');
     await configure({ chunkSize: 1 });
-    assert.match(await run('shards', 'add-shard'), /app\.c will move about 1 MB/);
+    await admin.command({ balancerStop: 1 }); // the balancer could otherwise finish before add-shard asks it
+    assert.match(await run('shards', 'add-shard'), /app\.c: The balancer is stopped.* will migrate the chunk .* from sh1 to sh3/);
+    await admin.command({ balancerStart: 1 });
     await until(async () => (await admin.command({ balancerCollectionStatus: 'app.c' })).balancerCompliant);
     await configure({ enableBalancing: false });
     assert.match((await shardlet(['remove-shard', 'sh3', '--data', 'shards'])).stderr, /app\.c cannot leave sh3.*sh\.enableBalancing/);
@@ -60,7 +62,8 @@ test('add-shard names jumbo chunks, and remove-shard names the collection of a z
   await client.db('app').collection('c').insertMany(Array.from({ length: 400 }, () => ({ k: 1, text: 'x'.repeat(10000) })));
   await admin.command({ balancerStart: 1 });
   await until(() => client.db('config').collection('chunks').findOne({ jumbo: true }));
-  assert.match(await run('jumbo', 'add-shard'), /app\.c has jumbo chunks, which stay/);
+  await until(async () => (await admin.command({ balancerCollectionStatus: 'app.c' })).balancerCompliant);
+  assert.match(await run('jumbo', 'add-shard'), /app\.c: .* are jumbo/);
   await admin.command({ addShardToZone: 'sh3', zone: 'EU' });
   await admin.command({ updateZoneKeyRange: 'app.c', min: { k: 5 }, max: { k: 9 }, zone: 'EU' });
   assert.match((await shardlet(['remove-shard', 'sh3', '--data', 'jumbo'])).stderr, /zone EU.*app\.c.*sh\.addShardToZone/);
