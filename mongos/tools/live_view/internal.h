@@ -8,7 +8,7 @@
 #include "mongos/tools/live_view/live_view.h"
 
 enum {
-  VIEW_WATCHERS = 10,
+  VIEW_WATCHERS = 11,
   VIEW_SILENT_MS = 2000,        // a daemon that takes longer to reply is unresponsive
   VIEW_TICK_MS = 250,           // rates, and looks at the map
   VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later

@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "common/net/security/security.h"
 #include "mongos/tools/live_view/daemons.h"
+#include "mongos/tools/live_view/watch_forecasts.h"
 #include "common/tools/live_view/json.h"
 
 static void start_watching(struct view *v);
@@ -113,11 +114,17 @@ static void serve_requests(struct operation *op, struct view *v) {
 static const struct {
   const char *what;
   void (*fn)(struct operation *op, struct view *v);
-} kinds[VIEW_WATCHERS] = {
-    {"viewRequests", samples_tick},   {"viewMap", watch_map},         {"viewMembers", watch_members},
-    {"viewRouters", watch_routers},   {"viewSizes", watch_sizes},     {"viewTotals", watch_totals},
-    {"viewLauncher", watch_launcher}, {"viewCluster", watch_cluster}, {"viewRejections", watch_own_rejections},
-    {"viewRecords", serve_requests}};
+} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick},
+                          {"viewMap", watch_map},
+                          {"viewMembers", watch_members},
+                          {"viewRouters", watch_routers},
+                          {"viewSizes", watch_sizes},
+                          {"viewTotals", watch_totals},
+                          {"viewLauncher", watch_launcher},
+                          {"viewCluster", watch_cluster},
+                          {"viewRejections", watch_own_rejections},
+                          {"viewRecords", serve_requests},
+                          {"viewForecasts", watch_forecasts}};
 
 struct watcher {
   struct view *view;

@@ -1,10 +1,10 @@
-// Selects a chunk on the map, and compares its file with that of `shardlet chunks`.
+// Selects a chunk on the map, and compares its file and the balancer's forecast with those of `shardlet chunks`.
 import assert from 'node:assert/strict';
 import { MongoClient } from 'mongodb';
 import { launchCluster, shardInto } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { chunksOf } from '../chunks/listing.mjs';
-import { open, page, says, snap, textOf } from './browser.mjs';
+import { open, page, press, redrawn, says, snap, textOf } from './browser.mjs';
 
 let cluster, client;
 const fileOf = async k => (await chunksOf(['--data', cluster.data]).one('shop.orders', '--find', `{k: ${k}}`)).file;
@@ -37,6 +37,22 @@ export const steps = {
     await selectUntilShown(() => page.mouse.click(x + width * 0.6, row.y + row.height / 2), file);
     assert.match(await textOf('#chunk'), /From100BelowMaxShardsh2/);
     await snap('chunk-file');
+  },
+  'the map says what the balancer will do': async () => {
+    await says('#forecast', 'The collection is balanced');
+    await press('Stop balancer');
+    await says('#forecast', 'The balancer is stopped');
+    await client.db('admin').command({ addShardToZone: 'sh2', zone: 'east' });
+    await client.db('admin').command({ updateZoneKeyRange: 'shop.orders', min: { k: 0 }, max: { k: 50 }, zone: 'east' });
+    const { balancer } = await chunksOf(['--data', cluster.data]).one('shop.orders');
+    assert.equal(balancer.next.length, 1);
+    await says('#forecast', balancer.text);
+    for (const [width, height] of [[390, 1300], [1280, 720]]) {
+      await page.setViewportSize({ width, height });
+      await redrawn();
+      await snap(`forecast-${width}`);
+      assert.ok(await page.locator('#forecast').evaluate(e => e.getBoundingClientRect().right <= innerWidth));
+    }
   },
   'one of 400 chunks is measured when it is selected': async () => {
     await shardInto(client, 'shop.many', 400, 1);

@@ -11,6 +11,7 @@ import { targetOf } from './daemons.js';
 import { DemoProgress, closeDemoLists, demoButtons, takePostponedDemo } from './demos.js';
 import { $, button, element, renew, say, themeSwitch, withCommands } from './dom.js';
 import { EventList } from './event_list.js';
+import { drawForecast, noteForecast } from './forecast.js';
 import { headline, lostSentence } from './headline.js';
 import { lessonOf } from './lessons.js';
 import { Space } from './map.js';
@@ -76,6 +77,7 @@ function onEvent(e) {
   choice.add(e);
   progress.add(e);
   statusBar.add(e);
+  noteForecast(e);
   if (e.type === 'lookup') lookups[e.what] = e;
   // A set of one member has no election, and the map shows its outage best.
   if (e.type === 'progress' && e.set && leadsToSet && isOwnDemo(e) && membersOf(history.moment(Infinity), e.set).length > 1) {
@@ -294,6 +296,7 @@ function draw(now) {
   showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion, rollback, past, isSharded });
   say($('past'), time.remark(moment.surveyed && !!moment.collections));
   drawChunkDetails(moment, collection);
+  drawForecast(moment, time.live ? collection : null);
   showBar(collection);
   showDetour(moment);
   if (connection.lostSince) showSteps([], 0);
