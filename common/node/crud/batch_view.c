@@ -16,6 +16,12 @@ void batch_view_begin(struct batch *b) {
   if (!b->transaction) v->unawaited_ts = (v->sees_overlay ? repl_newest_hidden : repl_newest_unawaited)(b->n->repl);
 }
 
+struct write *batch_begin_write(const struct batch *b) {
+  struct write *w = write_begin(b->op, b->n->repl);
+  write_sees_overlay(w, b->view.sees_overlay);
+  return w;
+}
+
 void batch_view_next_statement(struct batch *b) {
   b->view.tried_own_view = false;
   b->view.overlay_changes = 0;

@@ -41,10 +41,11 @@ bool batch_own_view_is_outdated(const struct batch *b);
 // Returns true if a statement that has met a lock should return STEP_WAIT to get an own view.
 bool batch_wants_own_view(const struct batch *b);
 
-// --- For write_batch.c ---
+// --- For the files in batch_internal.h ---
 
 // Initializes b->view. The batch's request and transaction must be set.
 void batch_view_begin(struct batch *b);
+struct write *batch_begin_write(const struct batch *b); // Begins a write that sees the overlay if the batch does.
 void batch_view_next_statement(struct batch *b);
 // Chooses the view of an attempt, and puts it into b->access.
 void batch_view_attach(struct batch *b);

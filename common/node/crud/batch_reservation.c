@@ -1,0 +1,52 @@
+// Keeps a document locked while a statement yields. See batch_reserve() in write_batch.h.
+#include "common/node/crud/batch_internal.h"
+
+#include <string.h>
+
+#include "common/node/internal.h"
+
+void batch_end_reservation(struct batch *b) {
+  if (b->reserved.lock) write_abandon(b->reserved.lock);
+  b->reserved.state = RESERVATION_NONE;
+}
+
+bool batch_is_reserved(const struct batch *b, const struct collection *c, int64_t rid) {
+  const struct reservation *r = &b->reserved;
+  return r->state == RESERVATION_HELD && r->rid == rid && !memcmp(r->collection, c->uuid, sizeof c->uuid);
+}
+
+void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
+  struct reservation *r = &b->reserved;
+  // A transaction needs no reservation, because its view does not change.
+  if (b->transaction || batch_is_reserved(b, c, rid)) return;
+  batch_end_reservation(b);
+  if (!r->lock) r->lock = batch_begin_write(b);
+  r->state = RESERVATION_WANTED;
+  r->rid = rid;
+  memcpy(r->collection, c->uuid, sizeof c->uuid);
+}
+
+// Locks the reserved document. If its collection has been dropped, there is nothing to lock.
+static bool lock_reserved(const struct batch *b, struct write *w) {
+  const struct collection *c = store_collection_by_uuid(b->n->store, b->reserved.collection);
+  return !c || write_lock_document(w, c, b->reserved.rid);
+}
+
+bool batch_await_reservation(struct batch *b, struct error *err) {
+  if (b->reserved.state != RESERVATION_WANTED) return true;
+  while (!lock_reserved(b, b->reserved.lock))
+    if (!write_wait(b->op, b->reserved.lock, err)) return false;
+  b->reserved.state = RESERVATION_HELD;
+  return true;
+}
+
+bool batch_use_reservation(struct batch *b) {
+  if (b->reserved.state != RESERVATION_HELD) return true;
+  batch_end_reservation(b);
+  return lock_reserved(b, b->w);
+}
+
+void batch_next_document(struct batch *b) {
+  batch_end_reservation(b);
+  b->document = (struct document_work){0};
+}

@@ -1,0 +1,120 @@
+// The yields of a batch, each of which proposes its changes first, and its commits.
+#include "common/node/crud/batch_internal.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
+#include "common/net/remote/realistic.h"
+#include "common/node/concern_limit.h"
+#include "common/node/crud/capped_trim.h"
+#include "common/node/crud/pending_versions.h"
+#include "common/node/internal.h"
+#include "common/node/transactions/prepared_wait.h"
+#include "common/repl/writes/confirm.h"
+#include "common/service/profiling/client.h"
+#include "common/store/mvcc/floor.h"
+
+static bool is_delete(const struct request *r) {
+  return !strcmp(r->name, "delete") ||
+         (!strcmp(r->command->name, "findAndModify") && doc_bool(r->body, "remove", false));
+}
+
+bool batch_admit(struct batch *b, bool is_bulk, struct error *err) {
+  bool only_deletes = !b->transaction && is_delete(b->r);
+  return write_admit_batch(b->op, b->n->repl, (struct batch_kind){is_bulk, only_deletes}, err);
+}
+
+bool batch_pause(struct batch *b, struct error *err) {
+  // Proposing frees the locks of a statement that failed.
+  return write_propose(b->w, err) && batch_await_reservation(b, err) && op_yield(b->op, err) &&
+         batch_admit(b, true, err);
+}
+
+bool batch_work(struct batch *b, struct error *err) {
+  if (!batch_pause(b, err)) return false;
+  b->work(b->op, b->work_ctx);
+  return batch_pause(b, err);
+}
+
+bool batch_wait(struct batch *b, struct error *err) {
+  batch_end_reservation(b);
+  if (!write_wait(b->op, b->w, err) || !batch_view_await(b, err)) return false;
+  pending_clear(b->pending);
+  return true;
+}
+
+enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
+  if (b->prepared_checked) return STEP_DONE;
+  struct prepared_horizon h = {.waits = b->started_at};
+  if (b->transaction) h = prepared_horizon_of_view(b->access->view);
+  bool waits = prepared_may_conflict(b->op, b->n, b->ns, q, h);
+  if (waits && !(batch_pause(b, err) && prepared_await(b->op, b->n, b->ns, q, h, err))) return STEP_FAILED;
+  b->prepared_checked = true;
+  if (!waits) return STEP_DONE;
+  return node_still(b->n, b->access, true, err) ? STEP_WAIT : STEP_AGAIN;
+}
+
+// --- commits ---
+
+// invariant: a command that fails with NotWritablePrimary has written nothing, so a router may send it again
+// (common/net/remote/replica_set_select.c). If entries before the rejected one have been proposed, the command is
+// partly written, so the error becomes InterruptedDueToReplStateChange.
+// MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written. So
+// does a router's client with realisticFailures.
+bool batch_fail_command(const struct batch *b, struct error *err) {
+  if (err->code != ERR_NotWritablePrimary) return false;
+  bool partly = write_last_index(b->w) != 0;
+  bool is_like_direct = realistic_failures && operation_concern(b->op)->for_client;
+  if (!partly && client_is_daemon(b->r) && !is_like_direct) return false;
+  return error_set(err, ERR_InterruptedDueToReplStateChange,
+                   "interrupted because this member is not primary any more%s",
+                   partly ? "; a part of it was written" : "");
+}
+
+// overlay_conclude() knows whether the write concern needs the barrier, and it keeps the result if that wait fails.
+[[nodiscard]] static bool confirm_primary(struct batch *b, struct error *err) {
+  if (!b->view.sees_overlay) return repl_confirm(b->op, b->n->repl, err);
+  operation_concern(b->op)->needs_barrier = true;
+  return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
+}
+
+// invariant: a statement's result never rests on stale data. If there is no entry to commit, a barrier therefore
+// confirms that this member is still the primary.
+bool batch_commit_evaluated(struct batch *b, struct error *err) {
+  batch_end_reservation(b);
+  uint64_t before = write_last_index(b->w);
+  bool barrier = !b->transaction; // a transaction's commit confirms the primary for all its statements
+  if (!write_commit(b->op, b->w, err) || (barrier && write_last_index(b->w) == before && !confirm_primary(b, err)))
+    return batch_fail_command(b, err);
+  pending_clear(b->pending);
+  return true;
+}
+
+// The time must be taken before the last commit, because the changes during that wait were not read. A batch that has only
+// repeated earlier answers has read nothing.
+static void note_read_time(const struct batch *b) {
+  struct concern_state *state = operation_concern(b->op);
+  if (!b->transaction && b->n_retried <= b->statement)
+    state->read_time = BSON_MAX(state->read_time, store_changed_until(b->n->store, b->ns));
+}
+
+[[nodiscard]] static bool commit_last(struct batch *b, struct error *err) {
+  // A current own view has changes that are still to be applied, and their commit confirms the primary.
+  bool has_changes = !write_is_empty(b->w) || (b->view.own_view && !batch_own_view_is_outdated(b));
+  if (b->transaction || !has_changes) return batch_commit_evaluated(b, err);
+  batch_end_reservation(b);
+  if (b->view.sees_overlay) operation_concern(b->op)->needs_barrier = false;
+  return node_commit_last(b->op, b->w, b->retryable, err) || batch_fail_command(b, err);
+}
+
+bool batch_commit(struct batch *b, struct error *err) {
+  note_read_time(b);
+  if (!commit_last(b, err)) return false;
+  if (b->trim && !operation_concern(b->op)->unconfirmed) trim_await(b->op, b->trim);
+  return true;
+}
+
+void batch_abandon(struct batch *b) {
+  if (!b->transaction) write_abandon(b->w);
+}
