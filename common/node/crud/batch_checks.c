@@ -21,7 +21,7 @@ static bool names_one_document(const struct query *q) {
 
 bool batch_concerns_pending(const struct batch *b, const struct query *q) {
   return (b->view.unawaited_ts && !names_one_document(q)) ||
-         (!b->view.own_view && pending_may_match(b->pending, b->op, q));
+         (!b->view.speculative && pending_may_match(b->pending, b->op, q));
 }
 
 void batch_remember(struct batch *b, const bson_t *after) {
@@ -34,6 +34,7 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
   if (batch_is_reserved(b, c, rid)) return STEP_DONE;
   batch_end_reservation(b);
   if (!write_lock_document(b->w, c, rid)) {
+    batch_note_contention(b, c, rid);
     // A transaction's conflict is counted through its error.
     dispatcher_counters(b->n->dispatcher)->write_conflicts += !b->transaction;
     return STEP_WAIT;
@@ -47,7 +48,7 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
 }
 
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  if (!b->transaction && !b->view.own_view) return;
+  if (!b->transaction && !b->view.speculative) return;
   struct memory_account *account = memory_charge_to(NULL); // both kinds of view have a limit of their own
   view_put(b->access->view, c, file, rid, doc);
   memory_charge_to(account);
@@ -83,6 +84,7 @@ enum step batch_may_act(struct batch *b, struct error *err) {
 }
 
 enum step batch_many(struct batch *b, const struct collection *c, struct error *err) {
+  b->is_multi = true;
   if (b->partly && (!c || memcmp(c->uuid, b->changing, sizeof b->changing) != 0)) {
     error_set(err, ERR_QueryPlanKilled,
               "the statement failed after having partially executed: collection %s was dropped or renamed", b->ns);

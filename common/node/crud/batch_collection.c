@@ -8,6 +8,7 @@
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/writes/dependencies.h"
 #include "common/sharding/tool_fields.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
@@ -59,6 +60,7 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
   enum step checked = batch_check_uuid(b, err);
   if (checked != STEP_DONE) return checked;
   *out = request_collection(b->r, b->ns);
+  write_set_collection(b->w, *out);
   b->in_draft = b->transaction && *out && collection_is_draft(*out);
   if (!catalog_check_unchanged(b->r, b->ns, true, err)) return STEP_FAILED;
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;

@@ -1,9 +1,9 @@
 // The functions that the files of a write batch share (write_batch.h). Each file calls only those below it.
 //
 //   write_batch.c         begins the batch, and repeats each statement until it is done
-//   batch_reply.c         the errors of statements, and the reply
 //   batch_collection.c    the lookup and the implicit creation of the collection
 //   batch_waits.c         the yields and the commits
+//   batch_reply.c         the errors of statements, and the reply
 //   batch_checks.c        the locks and the checks before a statement acts
 //   batch_retries.c       the records of retryable writes
 //   batch_reservation.c   the lock that a slow statement keeps while it yields
@@ -25,8 +25,6 @@ bool batch_error_ends_command(const struct error *err);
 [[nodiscard]] bool batch_admit(struct batch *b, bool is_bulk, struct error *err);
 // Commits the evaluated statements, and confirms their results. May yield.
 [[nodiscard]] bool batch_commit_evaluated(struct batch *b, struct error *err);
-// Turns NotWritablePrimary into the error that the sender must get. Returns false, and does not yield.
-[[nodiscard]] bool batch_fail_command(const struct batch *b, struct error *err);
 
 // --- batch_checks.c. These functions do not yield. ---
 
@@ -50,5 +48,10 @@ bool batch_is_reserved(const struct batch *b, const struct collection *c, int64_
 // Transfers the reservation's lock to the batch's write, which will contain the change. Returns false if it must wait.
 bool batch_use_reservation(struct batch *b);
 void batch_end_reservation(struct batch *b);
+// Records that the statement was refused the lock of a document.
+void batch_note_contention(struct batch *b, const struct collection *c, int64_t rid);
+// Reserves that document if the statement keeps being refused. A search that yields would otherwise find a busy document
+// locked again after each wait. A search that does not yield never takes the reservation's lock.
+void batch_reserve_contended(struct batch *b);
 
 #endif

@@ -5,6 +5,8 @@
 
 #include "common/node/internal.h"
 
+enum { MAX_REFUSALS = 2 }; // see batch_reserve_contended()
+
 void batch_end_reservation(struct batch *b) {
   if (b->reserved.lock) write_abandon(b->reserved.lock);
   b->reserved.state = RESERVATION_NONE;
@@ -24,6 +26,20 @@ void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
   r->state = RESERVATION_WANTED;
   r->rid = rid;
   memcpy(r->collection, c->uuid, sizeof c->uuid);
+}
+
+void batch_note_contention(struct batch *b, const struct collection *c, int64_t rid) {
+  struct contention *x = &b->contention;
+  x->refusals++;
+  x->rid = rid;
+  memcpy(x->collection, c->uuid, sizeof c->uuid);
+}
+
+void batch_reserve_contended(struct batch *b) {
+  const struct contention *x = &b->contention;
+  if (x->refusals < MAX_REFUSALS) return;
+  const struct collection *c = store_collection_by_uuid(b->n->store, x->collection);
+  if (c) batch_reserve(b, c, x->rid);
 }
 
 // Locks the reserved document. If its collection has been dropped, there is nothing to lock.

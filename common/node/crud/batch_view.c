@@ -5,7 +5,8 @@
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/repl/overlay/overlay.h"
-#include "common/repl/writes/own_view.h"
+#include "common/repl/writes/dependencies.h"
+#include "common/repl/writes/speculative_view.h"
 #include "common/repl/writes/unawaited.h"
 
 enum { MAX_OVERLAYS = 4 }; // how often the overlay may change during one statement; see leave_overlay()
@@ -23,7 +24,7 @@ struct write *batch_begin_write(const struct batch *b) {
 }
 
 void batch_view_next_statement(struct batch *b) {
-  b->view.tried_own_view = false;
+  b->view.must_wait = false;
   b->view.overlay_changes = 0;
 }
 
@@ -32,7 +33,7 @@ bool batch_view_await(struct batch *b, struct error *err) {
   if (!(v->sees_overlay ? repl_await_hidden : repl_await_proposals)(b->op, b->n->repl, v->unawaited_ts, err))
     return false;
   v->unawaited_ts = 0;
-  return true;
+  return write_await_dependency(b->op, b->w, err);
 }
 
 // --- outdated views ---
@@ -41,17 +42,18 @@ static bool overlay_changed(const struct batch *b) {
   return b->view.sees_overlay && !overlay_is_current(b->n->repl, b->view.overlay);
 }
 
-bool batch_own_view_is_outdated(const struct batch *b) {
-  return b->view.own_view && !own_view_is_current(b->view.own_view);
+bool batch_speculation_is_outdated(const struct batch *b) {
+  return b->view.speculative && !speculative_view_is_current(b->view.speculative);
 }
 
 bool batch_view_changed(const struct batch *b) {
-  return overlay_changed(b) || batch_own_view_is_outdated(b);
+  bool lacks_dependency = !b->view.speculative && write_has_dependency(b->w); // rule W3
+  return overlay_changed(b) || batch_speculation_is_outdated(b) || lacks_dependency;
 }
 
-// The store's history can overflow while a statement holds an overlay, and a scan gives up an outdated own view.
+// The store's history can overflow while a statement holds an overlay, and a scan gives up an outdated speculative view.
 bool batch_view_explains(const struct batch *b, const struct error *err) {
-  return (b->view.overlay || b->view.own_view) && err->code == ERR_SnapshotTooOld;
+  return (b->view.overlay || b->view.speculative) && err->code == ERR_SnapshotTooOld;
 }
 
 bool batch_view_lost_overlay(const struct batch *b, bool outdated) {
@@ -66,58 +68,66 @@ static void leave_overlay(struct batch *b) {
   b->view.unawaited_ts = repl_newest_unawaited(b->n->repl);
 }
 
-// --- the own view ---
+// --- the speculative view ---
 
-// A statement gets one attempt on the view, so it cannot start again without end.
-static bool may_build_own_view(const struct batch *b) {
-  return !b->transaction && !b->view.unawaited_ts && !b->view.tried_own_view;
+static bool may_speculate(const struct batch *b) {
+  return !b->transaction && !b->view.unawaited_ts && !b->view.must_wait;
 }
 
-bool batch_wants_own_view(const struct batch *b) {
-  return may_build_own_view(b) && write_blocks_itself(b->w);
+bool batch_wants_speculation(const struct batch *b) {
+  return may_speculate(b) && (write_may_pass(b->w) || (!b->view.speculative && write_blocks_itself(b->w)));
 }
 
-static void drop_own_view(struct batch_view *v) {
-  v->own_view = NULL;
-  arena_reset(v->own_arena);
+// Returns true if a new view would show changes that the last attempt has lacked.
+static bool lacks_changes(const struct batch *b) {
+  const struct speculative_view *v = b->view.speculative;
+  if (write_may_pass(b->w)) return true;
+  if (v && speculative_view_is_current(v)) return write_has_dependency(b->w) && !speculative_view_is_complete(v);
+  return write_has_unapplied(b->w) || write_has_dependency(b->w);
 }
 
-bool batch_view_build_own(struct batch *b) {
+static void drop_speculative(struct batch_view *v) {
+  v->speculative = NULL;
+  arena_reset(v->arena);
+}
+
+bool batch_view_speculate(struct batch *b) {
   struct batch_view *v = &b->view;
-  if (!may_build_own_view(b)) return false;
-  v->tried_own_view = true;
-  if (!v->own_arena) v->own_arena = arena_child(b->op->arena);
-  v->own_view = own_view_build(v->own_arena, b->w);
-  if (!v->own_view) drop_own_view(v);
-  return v->own_view != NULL;
+  if (!may_speculate(b) || !lacks_changes(b)) return false;
+  v->must_wait = true;
+  if (!v->arena) v->arena = arena_child(b->op->arena);
+  drop_speculative(v);
+  v->speculative = speculative_view_build(v->arena, b->w);
+  if (!v->speculative) drop_speculative(v);
+  return v->speculative != NULL;
 }
 
 // --- attempts ---
 
-// An overlay needs no own view, because a wait publishes the batch's changes at once.
+// An overlay needs no speculative view, because a wait publishes the batch's changes at once.
 void batch_view_attach(struct batch *b) {
   struct batch_view *v = &b->view;
   if (v->sees_overlay) v->overlay = node_attach_overlay(b->r, b->plans, b->access);
-  if (v->own_view && (v->overlay || batch_own_view_is_outdated(b))) drop_own_view(v);
-  v->tried_own_view |= v->own_view || v->overlay;
-  if (!v->own_view) return;
-  b->access->view = own_view_enter(v->own_view);
+  if (v->speculative && (v->overlay || batch_speculation_is_outdated(b))) drop_speculative(v);
+  v->must_wait |= v->overlay != NULL;
+  if (!v->speculative) return;
+  b->access->view = speculative_view_enter(v->speculative);
   b->access->kind = ACCESS_OVERLAY;
 }
 
 static void check_between_attempts(const struct batch *b) {
   const struct batch_view *v = &b->view;
-  INVARIANT_SLOW(!b->transaction || (!v->own_view && !v->unawaited_ts));
+  INVARIANT_SLOW(!b->transaction || (!v->speculative && !v->unawaited_ts));
   INVARIANT_SLOW(!v->overlay && b->access->kind != ACCESS_OVERLAY);
-  INVARIANT_SLOW(!v->own_view || (v->own_arena && v->tried_own_view));
+  INVARIANT_SLOW(!v->speculative || v->arena);
   INVARIANT_SLOW(v->overlay_changes < MAX_OVERLAYS || !v->sees_overlay);
 }
 
 void batch_view_detach(struct batch *b, bool lost_overlay) {
   struct batch_view *v = &b->view;
-  INVARIANT_SLOW(!v->overlay || (v->sees_overlay && !v->own_view));
-  if (v->own_view) own_view_leave(v->own_view);
-  if (v->own_view || v->sees_overlay) {
+  INVARIANT_SLOW(!v->overlay || (v->sees_overlay && !v->speculative));
+  if (v->speculative) speculative_view_leave(v->speculative);
+  if (v->speculative || v->sees_overlay) {
     v->overlay = NULL;
     b->access->view = NULL;
     b->access->kind = ACCESS_CURRENT;

@@ -2,10 +2,12 @@
 //
 // - The applied data.
 // - An overlay, which adds the published entries under the parameter rollbacks (common/repl/overlay/overlay.h).
-// - An own view, which adds the changes of the batch's earlier statements (common/repl/writes/own_view.h).
+// - A speculative view, which adds the uncommitted changes of earlier statements and of other batches
+//   (common/repl/writes/speculative_view.h).
 //
-// An own view lets statements that repeat a key share a commit. Capped, time series and system collections have none,
-// and neither has a collection with a regular expression in a partial index, so such statements wait for a commit each.
+// A speculative view lets statements that change the same document or key share a commit. Time series and system
+// collections have none, and neither has a collection with a regular expression in a partial index, so such statements
+// wait for a commit each.
 //
 // A transaction always reads its own snapshot. No function here yields, except batch_view_await().
 #ifndef SHARDLET_NODE_BATCH_VIEW_H
@@ -17,9 +19,9 @@ struct batch;
 
 // These rules hold between two attempts, and batch_view_detach() checks them:
 //
-// - A transaction has no own view, and it waits for no unawaited proposal.
+// - A transaction has no speculative view, and it waits for no unawaited proposal.
 // - There is no overlay, and the batch's access refers to neither kind of view.
-// - An own view has its arena, and the current statement builds no other.
+// - A speculative view has its arena.
 // - If the overlay has changed too often during a statement, the batch no longer sees overlays.
 struct batch_view {
   // The result of repl_newest_unawaited() when the command began, or 0 after batch_wait() (rule F1). An insert, or a change
@@ -27,19 +29,21 @@ struct batch_view {
   // thus keep reporting their results while a majority is missing, as they do in MongoDB.
   uint64_t unawaited_ts;
   bool sees_overlay;
-  struct overlay *overlay;   // the overlay of the current attempt, or NULL; the batch's `plans` holds it
-  int overlay_changes;       // how often the current statement has started again because the overlay changed
-  struct own_view *own_view; // lasts from one attempt to the next while it is current; may be NULL
-  struct arena *own_arena;   // holds `own_view`; NULL until it is needed
-  bool tried_own_view;       // the current statement will not build another own view
+  struct overlay *overlay;              // the overlay of the current attempt, or NULL; the batch's `plans` holds it
+  int overlay_changes;                  // how often the current statement has started again because the overlay changed
+  struct speculative_view *speculative; // lasts from one attempt to the next while it is current; may be NULL
+  struct arena *arena;                  // holds `speculative`; NULL until it is needed
+  // The current statement builds no further speculative view, because its next attempt could be in vain again. A wait for
+  // another write clears the flag, unless the statement may change many documents and would have to repeat its scan.
+  bool must_wait;
 };
 
-// Returns true if the attempt has not read the current overlay, or has read an outdated own view. The caller must then
-// return STEP_WAIT (rules U2 and W1).
+// Returns true if the attempt has not read the current overlay, has read an outdated speculative view, or lacks an entry
+// on which the batch depends. The caller must then return STEP_WAIT (rules U2, W1 and W3).
 bool batch_view_changed(const struct batch *b);
-bool batch_own_view_is_outdated(const struct batch *b);
-// Returns true if a statement that has met a lock should return STEP_WAIT to get an own view.
-bool batch_wants_own_view(const struct batch *b);
+bool batch_speculation_is_outdated(const struct batch *b);
+// Returns true if a statement that has met a lock should return STEP_WAIT to get a speculative view.
+bool batch_wants_speculation(const struct batch *b);
 
 // --- For the files in batch_internal.h ---
 
@@ -55,9 +59,9 @@ bool batch_view_explains(const struct batch *b, const struct error *err);
 bool batch_view_lost_overlay(const struct batch *b, bool outdated);
 // Ends an attempt, after its scans are closed. If it has lost its overlay, the caller must continue with batch_wait().
 void batch_view_detach(struct batch *b, bool lost_overlay);
-// Returns true if the statement can be evaluated again at once, on a view with the changes of the earlier statements.
-bool batch_view_build_own(struct batch *b);
-// Waits for the proposals up to `unawaited_ts`. May yield.
+// Returns true if the statement can be evaluated again at once, on a new speculative view.
+bool batch_view_speculate(struct batch *b);
+// Waits for the proposals up to `unawaited_ts`, and for the entry on which the batch depends. May yield.
 [[nodiscard]] bool batch_view_await(struct batch *b, struct error *err);
 
 #endif

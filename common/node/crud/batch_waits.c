@@ -12,6 +12,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/repl/writes/confirm.h"
+#include "common/repl/writes/dependencies.h"
 #include "common/service/profiling/client.h"
 #include "common/store/mvcc/floor.h"
 
@@ -62,7 +63,7 @@ enum step batch_await_prepared(struct batch *b, const struct query *q, struct er
 // partly written, so the error becomes InterruptedDueToReplStateChange.
 // MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written. So
 // does a router's client with realisticFailures.
-bool batch_fail_command(const struct batch *b, struct error *err) {
+[[nodiscard]] static bool fail_command(const struct batch *b, struct error *err) {
   if (err->code != ERR_NotWritablePrimary) return false;
   bool partly = write_last_index(b->w) != 0;
   bool is_like_direct = realistic_failures && operation_concern(b->op)->for_client;
@@ -86,7 +87,7 @@ bool batch_commit_evaluated(struct batch *b, struct error *err) {
   uint64_t before = write_last_index(b->w);
   bool barrier = !b->transaction; // a transaction's commit confirms the primary for all its statements
   if (!write_commit(b->op, b->w, err) || (barrier && write_last_index(b->w) == before && !confirm_primary(b, err)))
-    return batch_fail_command(b, err);
+    return fail_command(b, err);
   pending_clear(b->pending);
   return true;
 }
@@ -100,21 +101,30 @@ static void note_read_time(const struct batch *b) {
 }
 
 [[nodiscard]] static bool commit_last(struct batch *b, struct error *err) {
-  // A current own view has changes that are still to be applied, and their commit confirms the primary.
-  bool has_changes = !write_is_empty(b->w) || (b->view.own_view && !batch_own_view_is_outdated(b));
+  // If the batch has read its own unapplied changes, their commit confirms the primary. The commit of another write's entry
+  // does not, because a majority may have stored it before this command began.
+  bool reads_own = b->view.speculative && !batch_speculation_is_outdated(b) && write_has_unapplied(b->w);
+  bool has_changes = !write_is_empty(b->w) || reads_own;
   if (b->transaction || !has_changes) return batch_commit_evaluated(b, err);
   batch_end_reservation(b);
   if (b->view.sees_overlay) operation_concern(b->op)->needs_barrier = false;
-  return node_commit_last(b->op, b->w, b->retryable, err) || batch_fail_command(b, err);
+  return node_commit_last(b->op, b->w, b->retryable, err) || fail_command(b, err);
 }
 
 bool batch_commit(struct batch *b, struct error *err) {
   note_read_time(b);
   if (!commit_last(b, err)) return false;
-  if (b->trim && !operation_concern(b->op)->unconfirmed) trim_await(b->op, b->trim);
+  if (operation_concern(b->op)->unconfirmed) return true; // the reply states that the results may be lost
+  // This wait comes last, so that it overlaps with the confirmation of the primary.
+  if (!write_await_dependency(b->op, b->w, err)) return fail_command(b, err); // rule W2
+  if (b->trim) trim_await(b->op, b->trim);
   return true;
 }
 
-void batch_abandon(struct batch *b) {
+bool batch_fail(struct batch *b, struct error *err) {
+  struct error why;
   if (!b->transaction) write_abandon(b->w);
+  // An error that ends the command, such as a timeout, says nothing about the data.
+  if (!batch_error_ends_command(err) && !write_await_dependency(b->op, b->w, &why)) *err = why; // rule W2
+  return fail_command(b, err);
 }

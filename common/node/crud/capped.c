@@ -5,20 +5,25 @@
 #include "common/node/catalog/ddl.h"
 #include "common/node/crud/capped_trim.h"
 #include "common/node/internal.h"
+#include "common/repl/writes/dependencies.h"
+#include "common/repl/writes/growth.h"
 #include "common/repl/writes/operations.h"
+#include "common/repl/writes/speculative_view.h"
 #include "common/service/requests/oplog_operation.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/catalog/description.h"
+#include "common/store/mvcc/view.h"
 
 enum {
   ENTRY_EVICTIONS = 2000, // the most that share the entry of an insert
   ENTRY_BYTES = 4 << 20,  // the same for their size, unless the new document is larger
   MAX_WAITS = 3,          // for documents other than the oldest, because busy writers could starve the insert
+  VIEW_SCANS = 64,        // the most statements of a batch that evict unapplied documents between two of its commits
 };
 
 // --- room for a new document ---
 
-// The collection as it will be when the batch's changes are applied.
+// The collection as it will be when all earlier changes are applied.
 struct contents {
   int64_t count, bytes;
   int64_t after; // the documents up to this record id are evicted
@@ -29,21 +34,21 @@ struct eviction {
   const bson_t *doc;
 };
 
-// The batch's count of the collection's contents. It is valid while no other command adds documents.
 struct capped_room {
-  uint64_t entry; // `contents` is valid while the write fills the entry of this number
-  struct contents contents;
-  bool added;        // `contents` includes documents that this entry adds
-  struct scan *scan; // positioned after the last eviction, and is saved between statements; NULL = none
+  // A scan of the stored documents, positioned after the last eviction. It is saved between statements. NULL = none.
+  struct scan *scan;
   struct arena *scan_arena;
-  // --- The current statement ---
-  struct eviction *evictions; // in the batch's scratch arena
+  uint64_t entry; // `scan` is valid while the write fills the entry of this number
+  int view_scans;
+  // --- The current attempt ---
+  struct view_scan *unapplied; // continues after the stored documents; NULL = not opened
+  struct eviction *evictions;  // in the batch's scratch arena
   size_t n, cap;
   bool needs_trim;
-  int waits;
+  int waits; // of the current statement
 };
 
-// A later insert of the same _id in this batch has to wait until the eviction is applied.
+// A later insert of the same _id then meets the lock, and learns of the eviction.
 static bool lock_id(struct batch *b, struct collection *c, const bson_t *doc) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   bson_value_t id;
@@ -68,8 +73,8 @@ static void await_trim(struct operation *op, void *batch) {
   release_trim(batch);
 }
 
-// Makes b->capped describe the collection.
-static enum step update_room(struct batch *b, struct collection *c) {
+// Makes b->capped ready for an attempt.
+static enum step begin_attempt(struct batch *b) {
   struct capped_room *room = b->capped;
   if (!room) {
     room = b->capped = arena_zalloc(b->op->arena, sizeof *room);
@@ -81,32 +86,69 @@ static enum step update_room(struct batch *b, struct collection *c) {
     b->work_ctx = b;
     return STEP_LONG;
   }
-  // Only one command at a time adds documents. All entries of a write share this lock, as they share a session's.
-  if (!write_lock_session(b->w, c->uuid)) return STEP_WAIT;
-  if (room->entry == write_entry(b->w)) return STEP_DONE;
-  if (write_last_index(b->w) > repl_last_applied(b->n->repl).index) return STEP_WAIT;
-  struct collection_stats stats;
-  collection_stats(c, &stats);
-  close_scan(room);
+  if (room->entry != write_entry(b->w)) close_scan(room);
   room->entry = write_entry(b->w);
-  room->contents = (struct contents){.count = stats.count, .bytes = stats.bytes};
-  room->added = false;
+  room->unapplied = NULL;
+  room->evictions = NULL;
+  room->n = room->cap = 0;
+  room->needs_trim = false;
   return STEP_DONE;
 }
 
-// Finds the oldest document behind the record id `after`. Returns false if there is none.
-static bool find_oldest(struct batch *b, struct collection *c, int64_t after, struct eviction *out) {
+// Ends an attempt that needs the pending changes of the collection. The next attempt reads them in a speculative view if
+// `may_speculate` is set, and otherwise it runs after their commit.
+static enum step need_pending(struct batch *b, bool may_speculate) {
+  write_depend_on_pending(b->w);
+  b->view.must_wait |= !may_speculate;
+  return STEP_WAIT;
+}
+
+// Finds the oldest stored document behind the record id `after`, in the version that the attempt reads.
+static bool find_stored(struct batch *b, struct collection *c, int64_t after, struct eviction *out) {
   struct capped_room *room = b->capped;
   if (!room->scan) room->scan = scan_open(room->scan_arena, c, &(struct scan_spec){.by_order = true});
+  struct view *v = b->access->view;
   struct scan_row row;
   const bson_t *doc = NULL;
   struct error ended;
   while (!doc && scan_next(room->scan, &row, &ended)) {
-    if (row.rid > after) doc = scan_document(room->scan, &row);
+    if (row.rid <= after) continue;
+    if (!v)
+      doc = scan_document(room->scan, &row);
+    else if (!view_find_rid(v, c, b->scratch, &row.file, row.rid, &doc))
+      doc = NULL;
   }
   if (doc) *out = (struct eviction){{row.file, row.rid}, doc_copy(b->scratch, doc)};
   scan_save(room->scan);
   return doc != NULL;
+}
+
+// Works like find_stored() for the documents whose inserts are not applied. Requires a complete speculative view.
+static bool find_unapplied(struct batch *b, struct collection *c, int64_t after, struct eviction *out) {
+  struct capped_room *room = b->capped;
+  if (!room->unapplied) room->unapplied = view_scan_open(b->plans, b->access->view, c, &(struct scan_spec){0});
+  struct scan_row row;
+  const bson_t *doc = NULL;
+  struct error ended;
+  while (!doc && view_scan_next(room->unapplied, &row, &ended)) {
+    if (row.rid > after) doc = view_scan_document(room->unapplied, &row);
+  }
+  if (doc) *out = (struct eviction){{row.file, row.rid}, doc_copy(b->scratch, doc)};
+  return doc != NULL;
+}
+
+// Finds the oldest document behind the record id `after`. Leaves out->doc NULL if there is none.
+static enum step find_oldest(struct batch *b, struct collection *c, int64_t after, struct eviction *out) {
+  const struct speculative_view *v = b->view.speculative;
+  struct growth pending = write_pending_growth(b->w);
+  // A new scan skips the documents of the pending evictions one by one, and so does each scan of a view.
+  if (!b->capped->scan && pending.evictions >= ENTRY_EVICTIONS) return need_pending(b, false);
+  if (find_stored(b, c, after, out) || !pending.inserts) return STEP_DONE;
+  if (!write_has_unapplied(b->w)) b->capped->view_scans = 0;
+  if (!b->capped->unapplied && ++b->capped->view_scans > VIEW_SCANS) return need_pending(b, false);
+  if (!v || !speculative_view_is_complete(v)) return need_pending(b, true);
+  (void)find_unapplied(b, c, after, out);
+  return STEP_DONE;
 }
 
 [[nodiscard]] static enum step lock_eviction(struct batch *b, struct collection *c, const struct eviction *e,
@@ -122,12 +164,12 @@ static bool find_oldest(struct batch *b, struct collection *c, int64_t after, st
   struct capped_room *room = b->capped;
   int64_t least_bytes = rest->bytes - BSON_MAX((int64_t)doc->len, ENTRY_BYTES);
   while (rest->count && (rest->count >= most.documents || rest->bytes + doc->len > most.bytes)) {
-    struct eviction e;
+    struct eviction e = {0};
     room->needs_trim = room->n == ENTRY_EVICTIONS || rest->bytes <= least_bytes;
     if (room->needs_trim) break;
-    // The remaining documents can be this command's own, which it must see applied first.
-    if (!find_oldest(b, c, rest->after, &e)) return room->added ? STEP_WAIT : STEP_DONE;
-    enum step step = lock_eviction(b, c, &e, err);
+    enum step step = find_oldest(b, c, rest->after, &e);
+    if (step == STEP_DONE && !e.doc) break;
+    if (step == STEP_DONE) step = lock_eviction(b, c, &e, err);
     room->needs_trim = step != STEP_DONE && step != STEP_FAILED && room->n && ++room->waits > MAX_WAITS;
     if (room->needs_trim) break;
     if (step != STEP_DONE) return step;
@@ -144,32 +186,39 @@ static bool evicts(const struct batch *b, const struct collection *c) {
 enum step capped_prepare(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
   struct capped_limits most;
   if (!evicts(b, c) || !capped_limits(c, &most)) return STEP_DONE;
-  enum step step = update_room(b, c);
+  enum step step = begin_attempt(b);
   if (step != STEP_DONE) return step;
   struct capped_room *room = b->capped;
-  struct contents rest = room->contents;
-  room->evictions = NULL;
-  room->n = room->cap = 0;
-  room->needs_trim = false;
+  struct collection_stats stored;
+  collection_stats(c, &stored);
+  struct growth pending = write_pending_growth(b->w);
+  struct contents rest = {stored.count + pending.count, stored.bytes + pending.bytes, pending.last_evicted};
   step = choose_evictions(b, c, most, doc, &rest, err);
-  if (step != STEP_DONE) {
-    close_scan(room); // it has passed documents that stay
-    return step;
-  }
-  room->contents = (struct contents){rest.count + 1, rest.bytes + doc->len, rest.after};
-  room->added = true;
-  room->waits = 0;
-  return STEP_DONE;
+  if (room->unapplied) view_scan_close(room->unapplied);
+  if (step != STEP_DONE || room->needs_trim) close_scan(room); // it has passed documents that stay
+  if (step == STEP_DONE) room->waits = 0;
+  return step;
 }
 
-void capped_evict(struct batch *b, struct change_list *l, const struct collection *c) {
+void capped_evict(struct batch *b, struct change_list *l, struct collection *c) {
   if (!evicts(b, c)) return;
   struct capped_room *room = b->capped;
   for (size_t i = 0; i < room->n; i++) {
+    const struct eviction *e = &room->evictions[i];
     write_begin_operation(b->w);
-    change_remove(l, c, room->evictions[i].place, room->evictions[i].doc);
+    change_remove(l, c, e->place, e->doc);
+    batch_wrote(b, c, e->place.file, e->place.rid, NULL);
+    write_note_growth(
+        b->w,
+        (struct growth){.count = -1, .bytes = -(int64_t)e->doc->len, .evictions = 1, .last_evicted = e->place.rid});
   }
   if (room->needs_trim) b->trim = trim_start(b->n, b->w, c);
+}
+
+void capped_note_change(struct batch *b, const struct collection *c, const bson_t *before, const bson_t *after) {
+  if (!c->traits->capped) return;
+  int64_t bytes = (int64_t)(after ? after->len : 0) - (before ? before->len : 0);
+  write_note_growth(b->w, (struct growth){.count = !before - !after, .bytes = bytes, .inserts = !before});
 }
 
 // --- convertToCapped ---

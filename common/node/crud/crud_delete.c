@@ -4,6 +4,7 @@
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
+#include "common/node/crud/capped.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/orphans.h"
@@ -39,6 +40,7 @@ enum step delete_document(struct batch *b, void *statement, struct collection *c
   change_remove(l, c, (struct document_place){row->file, row->rid}, row->doc);
   l->of_move = false;
   batch_wrote(b, c, row->file, row->rid, NULL);
+  capped_note_change(b, c, row->doc, NULL);
   batch_record(b, l, p.answer, c, &at);
   if (!s->multi && s->arena) s->before = doc_copy(s->arena, row->doc);
   s->deleted++;

@@ -108,7 +108,7 @@ static const bson_t *record_delete(struct arena *a, void *ctx, const bson_t *bef
   }
   // The command has only one statement, so an error in it fails the command.
   if (outcome != OUTCOME_DONE) {
-    batch_abandon(b);
+    if (outcome != OUTCOME_ABORT) (void)batch_fail(b, err); // it always returns false
     return failed_during(err, "Plan executor error during findAndModify");
   }
   if (!batch_commit(b, err)) return false;
@@ -130,10 +130,7 @@ bool find_and_modify_run(struct request *r, bson_t *reply, struct error *err) {
   m->r = r;
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   if (!parse_modify(r, m, err) || !batch_begin(b, r, r->ns, err)) return false;
-  if (!check_time_series(b, err)) {
-    batch_abandon(b);
-    return false;
-  }
+  if (!check_time_series(b, err)) return batch_fail(b, err);
   if (!run_modify(b, m, reply, err)) return false;
   batch_reply(b, reply);
   return true;

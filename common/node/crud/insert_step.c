@@ -35,9 +35,7 @@ bool document_is_valid(struct batch *b, const struct preparation *p, struct erro
   return validation_enforce(b->scratch, b->ns, p->after, p->validity, err);
 }
 
-// Locks and checks the document's unique keys. If an orphan has the same _id, it deletes the orphan, because an orphan
-// must not prevent the reuse of its _id.
-[[nodiscard]] static enum step claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
+enum step insert_claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
   bool removed;
   enum step step = unique_check(b, c, NULL, doc, 0, err);
   if (step != STEP_FAILED || err->code != ERR_DuplicateKey) return step;
@@ -53,7 +51,7 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   struct time_series series;
   if (collection_time_series(c, &series) && !time_series_check_measurement(&series, doc, err)) return STEP_FAILED;
   if (!collection_point_of(c, b->scratch, doc, &at, err) || !document_is_owned(b, c, doc, at, err)) return STEP_FAILED;
-  enum step step = claim_keys(b, c, doc, err);
+  enum step step = insert_claim_keys(b, c, doc, err);
   if (step == STEP_DONE) step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
   if (!document_is_valid(b, p, err)) return STEP_FAILED;
@@ -73,6 +71,7 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   l->of_move = false;
   batch_wrote(b, c, file->id, rid, doc);
   batch_record(b, l, p->answer, c, &at);
+  capped_note_change(b, c, NULL, doc);
   capped_evict(b, l, c);
   return STEP_DONE;
 }

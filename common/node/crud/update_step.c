@@ -8,16 +8,24 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/time_series_catalog.h"
+#include "common/node/crud/capped.h"
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/crud/update_patch.h"
+#include "common/node/crud/upsert_race.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
 #include "common/query/update/outline.h"
+#include "common/repl/writes/dependencies.h"
 #include "common/repl/writes/operations.h"
+#include "common/service/requests/oplog_operation.h"
 #include "common/service/requests/rejection.h"
 #include "common/sharding/shard_key.h"
 #include "common/store/catalog/description.h"
+
+// An upsert that yields during its search repeats it this often after a duplicate key. The search cannot find every holder
+// of the key, because its hint may name a partial index, and because the holder may be an orphan.
+enum { MAX_SEARCHES = 100 };
 
 static const bson_t *copy_doc(struct arena *a, const bson_t *doc) {
   return doc ? doc_copy(a, doc) : NULL;
@@ -134,6 +142,7 @@ static void add_update(struct batch *b, struct collection *c, const struct exec_
   }
   l->of_move = false;
   batch_wrote(b, c, file, row->rid, after);
+  capped_note_change(b, c, row->doc, after);
   batch_record(b, l, answer, c, at);
   batch_remember(b, after);
 }
@@ -262,8 +271,35 @@ static bool is_found_again(struct batch *b, const struct update_statement *s, co
   return found;
 }
 
+// Returns true if an upsert that has failed with `err` must search again (upsert_race.h).
+static bool is_retried(struct batch *b, const struct update_statement *s, const bson_t *doc, const struct error *err) {
+  return err->code == ERR_DuplicateKey && !s->multi && upsert_is_retried(b->scratch, &s->query, doc, err);
+}
+
+// Returns true if the upsert has met a write that was concurrent with it. An unawaited write has replied before this command
+// began, so it is no rival. The daemons' own upserts rely on always searching again.
+static bool has_rival(const struct batch *b, const struct collection *c) {
+  return write_competes_for_key(b->w) && !b->view.unawaited_ts && !b->transaction && !c->internal &&
+         !doc_has(b->r->body, REPLAY_FIELD);
+}
+
+// Fails with DuplicateKey if the rival of the last attempt has taken a key, and MongoDB would not retry the upsert.
+// Otherwise the statement searches again, so that it never inserts on the strength of an old search.
+[[nodiscard]] static enum step settle_race(struct batch *b, struct update_statement *s, struct collection *c,
+                                           struct error *err) {
+  struct preparation p;
+  enum step step = prepare(b, s, c, NULL, &p, err);
+  if (step == STEP_DONE) step = insert_claim_keys(b, c, p.after, err);
+  if (step != STEP_DONE && step != STEP_FAILED) return step;
+  s->raced = false;
+  if (step == STEP_FAILED && err->code == ERR_DuplicateKey && !is_retried(b, s, p.after, err)) return STEP_FAILED;
+  *err = (struct error){0};
+  return STEP_DONE;
+}
+
+// `searched_at` is the applied index at the start of the search.
 [[nodiscard]] static enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c,
-                                             struct error *err) {
+                                             uint64_t searched_at, struct error *err) {
   struct preparation p;
   enum step step = prepare(b, s, c, NULL, &p, err);
   if (step != STEP_DONE) return step;
@@ -274,6 +310,9 @@ static bool is_found_again(struct batch *b, const struct update_statement *s, co
   b->unkeyed_record = !moves && b->retryable && !bson_empty(c->shard_key) && !is_found_again(b, s, doc);
   step = (moves ? leave_insert : insert_step)(b, c, &p, err);
   b->unkeyed_record = false;
+  s->raced = step == STEP_WAIT && has_rival(b, c);
+  bool is_overtaken = step == STEP_FAILED && !b->transaction && searched_at != repl_last_applied(b->n->repl).index;
+  if (is_overtaken && is_retried(b, s, doc, err) && s->searches++ < MAX_SEARCHES) return STEP_WAIT;
   if (step != STEP_DONE) return step;
   batch_remember(b, doc);
   bson_value_t id;
@@ -305,6 +344,8 @@ enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
     step = batch_collection(b, true, &c, err);
     return step == STEP_DONE ? STEP_WAIT : step; // the creation may have yielded, so search for the document again
   }
+  if (s->raced && (step = settle_race(b, s, c, err)) != STEP_DONE) return step;
+  uint64_t searched_at = repl_last_applied(b->n->repl).index;
   if (s->multi) {
     step = target_each(b, c, &s->query, s->only, s->done, update_document, s, err);
   } else {
@@ -317,5 +358,5 @@ enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
   // The search may have yielded, so look up the collection again.
   step = batch_collection(b, false, &c, err);
   if (step != STEP_DONE || !c) return step == STEP_DONE ? STEP_WAIT : step;
-  return update_insert(b, s, c, err);
+  return update_insert(b, s, c, searched_at, err);
 }

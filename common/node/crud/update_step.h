@@ -21,6 +21,8 @@ struct update_statement {
   // is {n, nModified[, upserted]}.
   const bson_t *(*answer)(struct arena *a, void *ctx, const bson_t *before, const bson_t *after, bool inserted);
   void *answer_ctx;
+  bool raced;   // the last attempt has found no document, and another write was taking a key of the new one
+  int searches; // how often the statement has searched again after a duplicate key
   // --- the outcome ---
   int32_t matched, modified;
   bool upserted;

@@ -9,6 +9,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/writes/dependencies.h"
 #include "common/store/session_names.h"
 
 enum {
@@ -94,6 +95,18 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   return step;
 }
 
+// Waits after an attempt that no speculative view can help. A statement for one document has no limit on its attempts, and
+// each wait for another write improves the chances of the next one.
+[[nodiscard]] static bool wait_for_turn(struct batch *b, struct error *err) {
+  bool lost_turn = !b->is_multi && (write_is_refused(b->w) || write_has_dependency(b->w));
+  if (!batch_wait(b, err)) return false;
+  if (lost_turn) {
+    b->view.must_wait = false;
+    batch_reserve_contended(b);
+  }
+  return true;
+}
+
 [[nodiscard]] static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch_evaluate evaluate,
                                                 void *statement, const bson_t **answer, struct error *err) {
   b->statement = i;
@@ -114,7 +127,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
     case STEP_DONE: return OUTCOME_DONE;
     case STEP_FAILED: return batch_refuse(b, i, total, err);
     case STEP_WAIT:
-      if (!batch_view_build_own(b) && !batch_wait(b, err)) return OUTCOME_ABORT;
+      if (!batch_view_speculate(b) && !wait_for_turn(b, err)) return OUTCOME_ABORT;
       break;
     case STEP_LONG:
       if (!batch_work(b, err)) return OUTCOME_ABORT;
@@ -130,14 +143,12 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
 
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err) {
-  b->partly = b->prepared_checked = false;
+  b->partly = b->prepared_checked = b->is_multi = false;
+  b->contention.refusals = 0;
   batch_view_next_statement(b);
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
   batch_next_document(b);
   batch_end_many(b);
-  if (outcome == OUTCOME_ABORT) {
-    (void)batch_fail_command(b, err);
-    batch_abandon(b);
-  }
+  if (outcome == OUTCOME_ABORT) (void)batch_fail(b, err); // it always returns false
   return outcome;
 }

@@ -13,9 +13,11 @@
 // - A transaction proposes nothing before its commit. Its statements see earlier ones through the view of `access`. If
 //   another write holds a lock, or a document has changed since the view's time, the statement fails with
 //   WriteConflict. Any error aborts the transaction.
-// - Outside a transaction, evaluation sees only applied data. A statement depends on earlier statements of the batch if
-//   it meets their locks, or if its filter matches one of the `pending` versions. It is then evaluated on a view with
-//   their changes (common/repl/writes/own_view.h). If that fails, it waits until they are applied.
+// - Outside a transaction, evaluation begins on the applied data. If a statement meets the lock of an earlier statement or
+//   of another batch, or if its filter matches one of the `pending` versions, it is evaluated again on a view with the
+//   uncommitted changes (common/repl/writes/speculative_view.h). If that fails, it waits until they are applied.
+// - A command reports its results only after batch_commit() or batch_fail(), because they wait for the uncommitted
+//   entries that it has read (rule W2 in common/repl/writes/dependencies.h).
 // - With the parameter rollbacks, a client's batch also sees the published entries, which then count as applied
 //   (common/repl/overlay/overlay.h). Each attempt of a statement reads one overlay, and starts again if that changes.
 //
@@ -58,6 +60,13 @@ struct reservation {
   struct write *lock; // holds the document's lock and never has changes
 };
 
+// The document whose lock the current statement was last refused.
+struct contention {
+  uint8_t collection[16];
+  int64_t rid;
+  int refusals; // of all documents
+};
+
 struct batch {
   struct request *r;
   struct node *n;
@@ -80,17 +89,19 @@ struct batch {
   bool ordered, retryable;
   struct statement_ids ids;
   struct attempt attempt;
-  size_t statement;                              // the index of the current statement
-  bool deletes_one;                              // it is a delete of at most one document
-  bool is_last;                                  // it is the last one of the batch
-  bool acted;                                    // batch_may_act() has succeeded in this attempt
-  uint8_t changing[16];                          // the UUID of the collection on which a multi-document statement began
-  bool many, partly;                             // the statement may change many documents; it has changed at least one
+  size_t statement;     // the index of the current statement
+  bool deletes_one;     // it is a delete of at most one document
+  bool is_last;         // it is the last one of the batch
+  bool acted;           // batch_may_act() has succeeded in this attempt
+  uint8_t changing[16]; // the UUID of the collection on which a multi-document statement began
+  bool is_multi;        // the statement may change many documents
+  bool many, partly;    // it does so under a shard version; it has changed at least one document
   void (*work)(struct operation *op, void *ctx); // Evaluates a copy in advance, after STEP_LONG. May yield.
   void *work_ctx;
   struct document_work document;
   struct arena *ahead_arena; // NULL until it is needed
   struct reservation reserved;
+  struct contention contention;
   struct capped_room *capped; // see crud/capped.h; NULL until a capped collection is written
   struct trim *trim;          // the job that finishes the evictions of the last insert (crud/capped_trim.h), or NULL
   bool unkeyed_record;        // the statement's record for retries migrates with every chunk
@@ -127,9 +138,10 @@ enum outcome {
   OUTCOME_STOP,     // the error is recorded, and the batch stops because it is ordered or the versions are stale
   OUTCOME_ABORT,    // the whole command fails with err
 };
-// Discards the unproposed changes of a command that fails, and releases their locks, because its reply may still wait
-// for a write concern. Does nothing in a transaction. batch_run() calls it for OUTCOME_ABORT.
-void batch_abandon(struct batch *b);
+// Ends a command that fails with `err`, and returns false. It discards the unproposed changes and releases their locks,
+// because the reply may still wait for a write concern. It then waits for the entries on which the error may rest, and
+// replaces the error if that wait fails. A transaction keeps its changes. batch_run() calls it for OUTCOME_ABORT.
+[[nodiscard]] bool batch_fail(struct batch *b, struct error *err);
 // Calls evaluate() until statement `i` of `total` is done or fails. If the versions are stale, the error applies to all
 // remaining statements.
 [[nodiscard]] enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
@@ -142,8 +154,8 @@ void batch_abandon(struct batch *b);
 [[nodiscard]] enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err);
 // Proposes the changes, yields, and waits until write_admit() allows further evaluation.
 [[nodiscard]] bool batch_pause(struct batch *b, struct error *err);
-// Proposes the changes and waits for the lock that was not available and for `view.unawaited_ts`. batch_run() calls it after
-// STEP_WAIT.
+// Proposes the changes, waits for the lock that was not available, and calls batch_view_await(). batch_run() calls it
+// after STEP_WAIT.
 [[nodiscard]] bool batch_wait(struct batch *b, struct error *err);
 
 // Runs `work` after STEP_LONG. At that time the batch has no unproposed changes, and no lock except a reservation.
@@ -232,6 +244,9 @@ struct preparation;
 // Checks the ownership and the keys of a new document, chooses its file, and adds it. Inserts and upserts use it.
 [[nodiscard]] enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p,
                                     struct error *err);
+// Performs only the step that locks and checks the unique keys of a new document. If an orphan has the same _id, it
+// deletes the orphan, because an orphan must not prevent the reuse of its _id.
+[[nodiscard]] enum step insert_claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
 // Checks the new version with the collection's validator, and with the daemon's hook for config collections. Call it in
 // the step that acts.
 [[nodiscard]] bool document_is_valid(struct batch *b, const struct preparation *p, struct error *err);

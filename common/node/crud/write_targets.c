@@ -22,7 +22,7 @@
                                      struct error *err) {
   struct view *v = b->access->view;
   // The statement could not act on the result, so it starts again now.
-  if (batch_own_view_is_outdated(b)) return error_set(err, ERR_SnapshotTooOld, "the view of the batch is outdated");
+  if (batch_speculation_is_outdated(b)) return error_set(err, ERR_SnapshotTooOld, "the view of the batch is outdated");
   if (!executor_alive(e, err) || (v && !view_has_history(v, executor_collection(e), err))) return false;
   *c = store_collection_by_uuid(b->n->store, executor_collection(e)->uuid);
   return (*c && !strcmp((*c)->ns, b->ns)) ||
@@ -139,7 +139,7 @@ enum step target_first(struct batch *b, struct collection **c, const struct quer
   for (;;) {
     enum step step = act(b, ctx, *c, row, err);
     if (step != STEP_WAIT && step != STEP_LONG) return step;
-    if (step == STEP_WAIT && (batch_view_changed(b) || batch_wants_own_view(b))) return STEP_WAIT;
+    if (step == STEP_WAIT && (batch_view_changed(b) || batch_wants_speculation(b))) return STEP_WAIT;
     bool there;
     executor_save(e);
     if (!(step == STEP_WAIT ? batch_wait : batch_work)(b, err) || !look_again(b, e, c, err)) return STEP_FAILED;

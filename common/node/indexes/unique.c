@@ -1,7 +1,7 @@
 // Enforces unique indexes. It determines the keys that a change adds and removes, and builds the duplicate key error.
 //
-// Both the added and the removed keys stay locked until the change is applied. No other write can thus depend on them
-// in the meantime, and a later statement of the same batch waits until it can see their new state.
+// Both the added and the removed keys stay locked until the change is applied. A later statement that needs one of them
+// therefore learns of the change, and either waits for it or reads it in a speculative view.
 #include "common/base/hex.h"
 #include "common/bson/doc_array.h"
 #include "common/node/crud/write_batch.h"

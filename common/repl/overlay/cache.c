@@ -26,15 +26,21 @@ struct record_key {
   int64_t txn_number, stmt_id;
 };
 
-// Capped and time series collections have code that reads the store directly, and so have the daemons for internal and
+// Time series collections have code that reads the store directly, and so have the daemons for internal and
 // system collections. The evaluation of a slow partial filter keeps state in the view that belongs to one fiber.
 // A router's $out continues on the next primary, so its temporary collection must not lose acknowledged documents.
-bool collection_is_publishable(const struct collection *c) {
-  if (!c || c->internal || (c->kind != COLLECTION_ORDINARY && c->kind != COLLECTION_CLUSTERED)) return false;
+bool collection_fits_shared_view(const struct collection *c) {
+  if (!c || c->internal) return false;
+  if (c->kind != COLLECTION_ORDINARY && c->kind != COLLECTION_CLUSTERED && !c->traits->capped) return false;
   for (size_t i = 0; i < c->n_indexes; i++)
     if (c->indexes[i]->form->regex_filter) return false;
   return strncmp(c->name, "system.", strlen("system.")) != 0 &&
          strncmp(c->name, "tmp.agg_out.", strlen("tmp.agg_out.")) != 0;
+}
+
+// The readers of a capped collection, such as tailable cursors, read the store directly.
+bool collection_is_publishable(const struct collection *c) {
+  return collection_fits_shared_view(c) && !c->traits->capped;
 }
 
 // --- building ---

@@ -32,6 +32,8 @@ struct publisher {
 };
 
 // --- cache.c ---
+// Returns true if a view can show the uncommitted changes of several writes to `c`, which may be NULL.
+bool collection_fits_shared_view(const struct collection *c);
 bool collection_is_publishable(const struct collection *c);
 void overlay_cache_add(struct repl *r,
                        const struct published *p); // Adds the newest published entry to a built overlay.

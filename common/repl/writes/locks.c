@@ -35,6 +35,7 @@ struct lock {
   struct hold first; // the space for one hold, which saves an allocation
   bool first_used;
   bool intent_is_patient;
+  bool closed;     // a write has slept on it since `holds` was last empty
   uint64_t intent; // the writer that is waiting for exclusive access, or 0
   uint32_t waiters;
   uint32_t published; // the number of holds of published owners, which are not in `holds`
@@ -159,6 +160,7 @@ static void hold_add(struct lock_table *t, struct lock *l, struct lock_owner *o,
 static void hold_unlink(const struct hold *h) {
   *h->back_of_lock = h->next_of_lock;
   if (h->next_of_lock) h->next_of_lock->back_of_lock = h->back_of_lock;
+  if (!h->lock->holds) h->lock->closed = false;
 }
 
 // Returns true if the hold of another owner allows this writer to take the lock in `mode`.
@@ -177,14 +179,18 @@ static bool coexists(const struct hold *h, const struct lock_owner *o, enum lock
          (h->owner->patient && o->held && mode == LOCK_SHARED);
 }
 
-static bool may_repeat(const struct lock *l, const struct lock_owner *o) {
-  return o->reads_own && (l->kind == LOCK_DOCUMENT || l->kind == LOCK_UNIQUE);
+static bool guards_data(const struct lock *l) {
+  return l->kind == LOCK_DOCUMENT || l->kind == LOCK_UNIQUE;
 }
 
-// Returns true if `o` may share the hold of an earlier proposal of its writer. A long batch would otherwise keep the lock
-// from start to end, so it stops sharing as soon as another write waits.
+static bool may_repeat(const struct lock *l, const struct lock_owner *o) {
+  return o->speculates && guards_data(l);
+}
+
+// Returns true if `o` may build on the proposal that has the hold (rules W1 and W5).
 static bool continues(const struct hold *h, const struct lock_owner *o) {
-  return may_repeat(h->lock, o) && h->owner->writer == o->writer && !h->lock->waiters;
+  bool is_shown = h->owner->writer == o->writer || lock_owner_is_shown(h->owner, o->shown_ts);
+  return may_repeat(h->lock, o) && is_shown && !h->lock->closed;
 }
 
 // Returns true if the owner can have the lock in `mode`. Sets *own to the owner's existing hold, or to NULL.
@@ -309,7 +315,10 @@ bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner 
                   bool *timed_out, struct error *err) {
   struct hold *own;
   int64_t until = loop_now_ms(op->loop) + ms;
-  while (!grantable(l, o, mode, &own)) {
+  for (bool slept = false; !grantable(l, o, mode, &own); slept = true) {
+    // An earlier waiter has taken the lock. Sleeping again would give each waiter a round trip of its own.
+    if (slept && o->may_speculate && lock_is_passable(l, o->writer)) break;
+    l->closed = l->holds != NULL; // rule W5
     int64_t left = until - loop_now_ms(op->loop);
     WAITING(op, lock, NULL);
     describe_wait(&waiting, op->arena, l);
@@ -327,6 +336,21 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
 
 bool lock_is_namespace(const struct lock *l) {
   return l->kind == LOCK_NAMESPACE;
+}
+
+bool lock_is_unique_key(const struct lock *l) {
+  return l->kind == LOCK_UNIQUE;
+}
+
+bool lock_is_passable(const struct lock *l, uint64_t writer) {
+  bool has_others = false;
+  if (!guards_data(l) || l->closed || l->published) return false;
+  for (const struct hold *h = l->holds; h; h = h->next_of_lock) {
+    if (h->owner->writer == writer) continue;
+    if (!h->owner->shared_ts) return false;
+    has_others = true;
+  }
+  return has_others;
 }
 
 bool lock_has_writer(const struct lock *l, uint64_t writer) {

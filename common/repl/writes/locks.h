@@ -1,7 +1,8 @@
 // The primary's lock table, which records the data that each pending write is about to change.
 //
 // The owner of a lock is a proposal. It holds the lock from the read on which its change is based until its entry is
-// applied or fails. A write proposes its changes before it waits (write.h), so the release of a lock depends only on
+// applied or fails. Several proposals can hold it at once, if each builds on the earlier ones (speculative_view.h).
+// A write proposes its changes before it waits (write.h), so the release of a lock depends only on
 // the log, and no deadlock is possible. A transaction keeps its locks between statements. It waits only for a namespace
 // lock, and only briefly, so it can always finish.
 #ifndef SHARDLET_REPL_LOCKS_H
@@ -24,18 +25,25 @@ struct lock_owner {
   uint64_t writer; // identifies the write, so it is the same for all of its proposals
   uint64_t mark;   // holds with lower numbers belong to earlier statements, whose changes are not applied
   struct hold *holds;
+  uint64_t shared_ts; // the time of its entry if other writes may build on it (dependencies.h), and otherwise 0
+  uint64_t shown_ts;  // with `speculates`, its view shows the shared owners up to this time
   // These are a txnNumber plus 1, or 0. A request for a session ignores a hold whose `given_up` is below its `supersedes`.
   uint64_t given_up, supersedes;
-  bool held;      // the owner is a transaction, which its client may never continue
-  bool unwanted;  // another write has waited too long for one of its locks
-  bool ended;     // its term has ended, so its remaining holds block no other owner
-  bool published; // see lock_publish()
-  bool passes;    // it ignores the holds of published owners, except on namespaces
-  bool reads_own; // it shares the documents and keys of its writer's earlier statements (own_view.h)
+  bool held;          // the owner is a transaction, which its client may never continue
+  bool unwanted;      // another write has waited too long for one of its locks
+  bool ended;         // its term has ended, so its remaining holds block no other owner
+  bool published;     // see lock_publish()
+  bool passes;        // it ignores the holds of published owners, except on namespaces
+  bool speculates;    // it passes the holds on documents and keys whose changes its view shows (rule W1)
+  bool may_speculate; // its wait also ends when lock_is_passable() becomes true
   bool patient; // its exclusive namespace locks, and its waits for them, are compatible with transactions' shared locks
   bool sealed;  // see lock_seal()
   int64_t sealed_ms; // monotonic
 };
+
+static inline bool lock_owner_is_shown(const struct lock_owner *o, uint64_t shown_ts) {
+  return o->shared_ts && o->shared_ts <= shown_ts;
+}
 
 struct lock; // a resource that is locked or waited for
 
@@ -71,13 +79,16 @@ void lock_forget(struct lock_table *t, struct lock *l, uint64_t writer);
 // Returns true if this writer's exclusive request is blocking new requests.
 bool lock_intended(const struct lock *l, uint64_t writer);
 // Waits until lock_take() would succeed for this writer. Unless `ms` is negative, it gives up after that time, sets
-// *timed_out and returns false without an error.
+// *timed_out and returns false without an error. The wait closes the lock (rule W5 in dependencies.h).
 [[nodiscard]] bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms,
                              bool *timed_out, struct error *err);
 // Works like lock_wait() for an owner with the writer and the flags of `o`.
 [[nodiscard]] bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode,
                                 int64_t ms, bool *timed_out, struct error *err);
 bool lock_is_namespace(const struct lock *l);
+bool lock_is_unique_key(const struct lock *l);
+// Returns true if other writers hold the lock, and a view of all shared entries would let this writer pass them.
+bool lock_is_passable(const struct lock *l, uint64_t writer);
 bool lock_has_writer(const struct lock *l, uint64_t writer); // Returns true if a proposal of the writer holds it.
 
 // --- transactions ---

@@ -2,6 +2,7 @@
 #include "common/repl/writes/proposal.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
@@ -90,6 +91,17 @@ static struct proposal *take_deferred(struct proposals *ps) {
   entry_unref(p->entry);
   p->entry = NULL;
   return p;
+}
+
+static struct proposal *next_pending(const struct proposals *ps, const struct proposal *p) {
+  struct proposal *next = p ? p->next : ps->first;
+  return next || (p && p->state == PROPOSAL_DEFERRED) ? next : ps->deferred;
+}
+
+struct proposal *proposals_next_of(const struct proposals *ps, const struct proposal *p, const uint8_t collection[16]) {
+  struct proposal *next = next_pending(ps, p);
+  while (next && memcmp(next->collection, collection, sizeof next->collection)) next = next_pending(ps, next);
+  return next;
 }
 
 void proposals_defer(struct proposals *ps, uint64_t last) {

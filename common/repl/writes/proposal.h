@@ -6,6 +6,7 @@
 #include "common/net/cluster_time.h"
 #include "common/net/loop/operation.h"
 #include "common/repl/log/entry.h"
+#include "common/repl/writes/growth.h"
 #include "common/repl/writes/locks.h"
 
 enum proposal_state {
@@ -18,17 +19,19 @@ enum proposal_state {
 };
 
 struct proposal {
-  uint32_t refs; // one for the write, and one for the queue that contains the proposal
+  uint32_t refs; // one for the write, one for the queue that contains the proposal, and one for each dependent write
   enum proposal_state state;
   int32_t lost_code;
-  uint64_t index, ts;  // the index of a deferred proposal is the one that it will get
-  uint64_t term;       // of its entry, once it is sent
-  uint64_t event_time; // see common/store/entry_events.h
-  struct entry *entry; // while it is deferred
-  size_t stored_bytes; // see struct change_list
-  size_t bytes;        // of the entry, plus `stored_bytes`
-  bool publishable;    // clients may see it before its commit (overlay/overlay.h)
-  uint32_t writes;     // the number of its inserts, updates and deletes, if it is publishable
+  uint64_t index, ts;     // the index of a deferred proposal is the one that it will get
+  uint64_t term;          // of its entry, once it is sent
+  uint64_t event_time;    // see common/store/entry_events.h
+  struct entry *entry;    // while it is deferred
+  size_t stored_bytes;    // see struct change_list
+  size_t bytes;           // of the entry, plus `stored_bytes`
+  bool publishable;       // clients may see it before its commit (overlay/overlay.h)
+  uint32_t writes;        // the number of its inserts, updates and deletes, if it is publishable
+  uint8_t collection[16]; // see write_set_collection(); zero if its write has declared none
+  struct growth growth;
   struct lock_owner owner;
   struct event done;
   struct proposal *next; // in the queue, or among the ended proposals
@@ -74,6 +77,13 @@ void proposals_free(struct proposals *ps);
 struct proposal *proposal_new(uint64_t writer);
 // Dropping the last reference releases the locks of an open proposal.
 void proposal_unref(struct proposals *ps, struct proposal *p);
+
+static inline bool proposal_is_pending(const struct proposal *p) {
+  return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
+}
+
+// Returns the next pending proposal on the collection in the order of the log, or NULL. Pass NULL as `p` to get the first.
+struct proposal *proposals_next_of(const struct proposals *ps, const struct proposal *p, const uint8_t collection[16]);
 
 // Raft accepts no entries while it transfers leadership, and the transfer may fail. A failed transfer must not look like
 // the end of the term, so proposals are deferred meanwhile and keep their order and their locks. `last` is the index of

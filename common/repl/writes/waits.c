@@ -12,6 +12,8 @@
 
 enum {
   REPLICATION_MS = 5, // a secondary applies its committed entries for at most this long before it asks for more
+  // The requests of this long share a roll call. With distant members, waiting for the previous one would double their time.
+  ROLL_SPACING_MS = 3,
   ASK_AGAIN_MS = 500,
   ASK_TIMEOUT_MS = 2000,
 };
@@ -55,14 +57,16 @@ static bool is_answered(const struct repl *r, uint64_t round) {
          roll_call_confirms(&r->roll_call, consensus_members(c), r->id, r->role.leading, round);
 }
 
-// Begins the round unless it has begun, or unless an earlier round is still under way.
-static void call_roll_if_due(struct repl *r, uint64_t round) {
+// Begins the round unless it has begun, or unless an earlier round has just begun. Returns the time after which the caller
+// must try again, or INT64_MAX.
+static int64_t call_roll_if_due(struct repl *r, uint64_t round) {
   struct roll_call *c = &r->roll_call;
-  int64_t now = loop_now_ms(r->loop);
-  if (c->round >= round) return;
-  if (c->term == r->role.leading && now - c->begun_ms < ROLL_CALL_MS && !is_answered(r, c->round)) return;
+  int64_t now = loop_now_ms(r->loop), left = c->begun_ms + ROLL_SPACING_MS - now;
+  if (c->round >= round) return INT64_MAX;
+  if (c->term == r->role.leading && left > 0 && !is_answered(r, c->round)) return left;
   struct roll_call_frame call = roll_call_begin(c, r->role.leading, now);
   transport_call_roll(r->transport, consensus_members(r->consensus), &call);
+  return INT64_MAX;
 }
 
 // Only a round or a barrier that begins after the call counts. The requests that arrive during one share the next one.
@@ -80,11 +84,12 @@ static void call_roll_if_due(struct repl *r, uint64_t round) {
     finish_barrier(r);
     if (r->barriers.finished >= barrier) return true;
     if (calls_roll && is_answered(r, round) && repl_confirmed(r) >= last) return true;
-    if (calls_roll) call_roll_if_due(r, round);
+    int64_t wait = calls_roll ? call_roll_if_due(r, round) : INT64_MAX;
     int64_t left = barrier_at - loop_now_ms(r->loop);
     if (left <= 0 && !r->barriers.index && !begin_barrier(r) && !r->proposals.next_deferred) return not_primary(r, err);
     bool timed_out = false;
-    if (!event_wait_for(op, &r->progressed, left > 0 ? left : INT64_MAX, &timed_out, err) && !timed_out) return false;
+    if (left > 0) wait = BSON_MIN(wait, left);
+    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
   }
 }
 

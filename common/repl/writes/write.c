@@ -20,6 +20,7 @@
 #include "common/repl/breathe.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/overlay/hooks.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
@@ -43,14 +44,10 @@ enum {
   PAUSED_RELEASE_BYTES = 1 << 20, // a write with this much memory in locks pauses while it releases them
 };
 
-static bool is_pending(const struct proposal *p) {
-  return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
-}
-
 static void drop_sent(struct write *w) {
   for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
-    if (is_pending(p)) proposal_mark_unawaited(w->ps, p);
+    if (proposal_is_pending(p)) proposal_mark_unawaited(w->ps, p);
     proposal_unref(w->ps, p);
   }
   w->n_sent = 0;
@@ -87,6 +84,7 @@ static void write_cleanup(void *arg) {
   drop_open(w);
   write_forget_refused(w);
   drop_sent(w);
+  if (w->dependency) proposal_unref(w->ps, w->dependency);
   free(w->sent);
   changes_cleanup(&w->list);
 }
@@ -160,7 +158,8 @@ bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size
   if (w->failed) return false; // write_wait() reports the error
   open_proposal(w);
   w->open->owner.passes = w->sees_overlay;
-  w->open->owner.reads_own = w->reads_own;
+  w->open->owner.speculates = w->speculates;
+  w->open->owner.shown_ts = w->shown_ts;
   w->open->owner.patient = w->patient;
   const struct hold *newest = w->open->owner.holds;
   if (lock_take(&w->ps->locks, &w->open->owner, kind, key, len, mode, &lock)) {
@@ -200,7 +199,7 @@ bool write_lock_retryable(struct write *w, const uint8_t lsid[16], int64_t txn_n
   open_proposal(w);
   w->open->owner.supersedes = w->session_rank = (uint64_t)txn_number + 1;
   bool locked = write_lock_session(w, lsid);
-  w->open->owner.supersedes = 0; // a capped collection uses the same kind of lock
+  w->open->owner.supersedes = 0;
   return locked;
 }
 
@@ -283,6 +282,14 @@ static int32_t send_group(struct write *w, uint64_t *ts) {
   return *ts ? 0 : ERR_NotWritablePrimary;
 }
 
+// Lets other writes build on the open proposal, which has just been sent as a single entry.
+static void share_open(struct write *w) {
+  struct proposal *p = w->open;
+  bool hides_from_successors = overlay_is_enabled(w->repl) && !p->publishable && !w->never_published; // rule W4
+  memcpy(p->collection, w->collection, sizeof p->collection);
+  if (w->shares && !hides_from_successors) p->owner.shared_ts = p->ts;
+}
+
 // Sends the open proposal, which has changes.
 static void send_open(struct write *w) {
   ATOMIC_SECTION();
@@ -295,11 +302,13 @@ static void send_open(struct write *w) {
   if (w->open->owner.held) write_seal(w);
   if (w->trace) w->trace->may_have_written = true; // A refused group may already have sent a part.
   uint64_t ts = 0;
-  int32_t refusal = w->parts.n ? send_group(w, &ts) : send_entry(w, &ts);
+  bool is_group = w->parts.n != 0;
+  int32_t refusal = is_group ? send_group(w, &ts) : send_entry(w, &ts);
   if (refusal) {
     fail_open(w, refusal);
     return;
   }
+  if (!is_group) share_open(w);
   if (!w->n_sent) w->awaited_index = w->last_index;
   w->last_index = w->open->index;
   w->last_ts = ts;
@@ -422,7 +431,7 @@ bool write_propose(struct write *w, struct error *err) {
   const struct repl *r = w->repl;
   struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
   WAITING(op, replication, NULL);
-  while (is_pending(p) && !(p->owner.published && w->sees_overlay)) {
+  while (proposal_is_pending(p) && !(p->owner.published && w->sees_overlay)) {
     waiting.condition = p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
                                                       : "a majority of the replica set to store the write";
     if (limit_ms && stall.ms >= limit_ms && stall.index <= p->index)
@@ -444,7 +453,7 @@ bool write_propose(struct write *w, struct error *err) {
     struct proposal *p = w->sent[i];
     ok = ok && await_proposal(op, w, p, limit_ms, err);
     if (!ok && operation_concern(op)->limit_ms) p->owner.given_up = w->session_rank;
-    bool published = is_pending(p) && p->owner.published;
+    bool published = proposal_is_pending(p) && p->owner.published;
     if (published) concern_note_pending(operation_concern(op), p->term); // rule U5
     if (published || p->state == PROPOSAL_APPLIED) operation_note_event(op, p->event_time);
     if (p->state == PROPOSAL_LOST) lost = p->lost_code;
@@ -484,7 +493,11 @@ bool write_commit(struct operation *op, struct write *w, struct error *err) {
 
 [[nodiscard]] static bool await_lock(struct operation *op, const struct write *w, int64_t ms, bool *timed_out,
                                      struct error *err) {
-  const struct lock_owner o = {.writer = w->writer, .held = w->held, .passes = w->sees_overlay, .patient = w->patient};
+  const struct lock_owner o = {.writer = w->writer,
+                               .held = w->held,
+                               .passes = w->sees_overlay,
+                               .patient = w->patient,
+                               .may_speculate = w->shares};
   return lock_wait_as(op, w->refused, &o, w->refused_mode, ms, timed_out, err);
 }
 

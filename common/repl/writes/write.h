@@ -1,5 +1,6 @@
 // Writes on a primary. A write evaluates statements on applied data under locks, proposes their effects, and waits
-// until they are applied. Only the functions that take an operation may yield.
+// until they are applied. A client's batch can also build on uncommitted entries (speculative_view.h).
+// Only the functions that take an operation may yield.
 //
 // Locks belong to the proposal and not to the fiber. They are held from the read until the entry is applied or fails.
 // If a lock is not available, the fiber proposes its changes, waits, and evaluates the statement again from its read.
@@ -55,9 +56,9 @@ uint64_t write_entry(struct write *w);
 
 // Each of these functions returns true if it takes the lock or if the current statement already has it. It returns
 // false if another write holds the lock. It also returns false if an earlier statement of this write holds it, because
-// that statement's changes cannot be read before they are applied, except through own_view.h. Call write_wait() in both
-// cases. All statements of a write share the session lock and a shared namespace lock. A statement ends with
-// write_changes().
+// a holder's changes cannot be read before they are applied, except through speculative_view.h. Call write_wait() in
+// both cases. All statements of a write share the session lock and a shared namespace lock. A statement ends
+// with write_changes().
 [[nodiscard]] bool write_lock_document(struct write *w, const struct collection *c, int64_t rid);
 [[nodiscard]] bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key);
 [[nodiscard]] bool write_lock_session(struct write *w, const uint8_t lsid[16]);

@@ -23,8 +23,13 @@ struct write {
   size_t n_sent, cap_sent;
   bool atomic, held, yields, patient;
   bool sees_overlay;
-  bool reads_own;    // see own_view_enter()
-  uint64_t discards; // how often unproposed changes were discarded
+  bool speculates;             // see speculative_view_enter()
+  uint64_t shown_ts;           // see struct lock_owner
+  uint8_t collection[16];      // see write_set_collection()
+  bool shares;                 // a speculative view can show the changes of that collection
+  bool never_published;        // the overlay shows no write to that collection
+  struct proposal *dependency; // has a reference; see dependencies.h; may be NULL
+  uint64_t discards;           // how often unproposed changes were discarded
   // The error code if an intermediate entry was refused. Nothing more is proposed until a commit has reported it.
   int32_t failed;
   struct lock *refused; // what write_wait() waits for
@@ -40,5 +45,7 @@ struct write {
                                    enum lock_mode mode);
 // Gives up the lock that was last refused, so that write_wait() does not wait for it. Does not yield.
 void write_forget_refused(struct write *w);
+// Makes the write depend on `p`, which is a pending proposal of another write. Does not yield.
+void write_depend_on(struct write *w, struct proposal *p);
 
 #endif

@@ -17,9 +17,9 @@ const SHORTCUTS = 'shortcuts that begin at a size', BUFFERS = 'buffers of querie
 const SETTINGS = {
   'no shortcuts': tuned(SHORTCUTS, highest),
   'early shortcuts': tuned(SHORTCUTS, lowest),
-  'no buffers': { ...tuned(BUFFERS, lowest), internalOwnViewChanges: 1 },
+  'no buffers': { ...tuned(BUFFERS, lowest), internalSpeculativeChanges: 1 },
   // These buffers fill in the middle of a request.
-  'small buffers': { ...tuned(SHORTCUTS, lowest), ...tuned(BUFFERS, row => row.max > 1000 ? 700 : 2), internalOwnViewChanges: 5, internalEntryBytes: 1024 },
+  'small buffers': { ...tuned(SHORTCUTS, lowest), ...tuned(BUFFERS, row => row.max > 1000 ? 700 : 2), internalSpeculativeChanges: 5, internalEntryBytes: 1024 },
 };
 const members = await Promise.all(Object.values(SETTINGS).map(async settings => connect((await newMember(...asOptions(settings))).host, {})));
 const setParameter = { ...SETTINGS['small buffers'], ...tuned('routing tables', lowest), ...tuned('the router', lowest),

@@ -153,3 +153,14 @@ test('a recipient does not report a damaged copy if the donor has aborted and ac
   const { log } = await on('sh2', { getLog: 'global' });
   assert.deepEqual(log.filter(line => line.includes('Failed to verify') && line.includes(c.namespace)), []);
 });
+
+test('W5: a migration finishes beside a busy counter, and loses no increment', async () => {
+  const c = await sharded();
+  let isBusy = true, increments = 0;
+  const clients = Array.from({ length: 8 }, async () => { for (; isBusy; increments++) await increment(c, 1); });
+  await until(() => increments > 20);
+  const result = await outcome(migrate(c));
+  isBusy = false;
+  await Promise.all(clients);
+  assert.deepEqual([result, await counter(c, 1)], ['ok', increments]);
+});

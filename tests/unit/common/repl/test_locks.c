@@ -500,12 +500,52 @@ static void test_published_locks(void **state) {
   lock_table_free(&t);
 }
 
+static bool takes_document(struct lock_table *t, struct lock_owner *o, struct lock **lock) {
+  return lock_take(t, o, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, lock);
+}
+
+// Rules W1 and W5.
+static void passing(struct operation *op, struct world *w) {
+  struct lock_table *t = &w->r->proposals.locks;
+  struct lock_owner first = {.writer = 1}, second = {.writer = 2, .speculates = true, .shown_ts = 10};
+  struct lock_owner third = {.writer = 3, .speculates = true, .shown_ts = 10}, sleeper = {.writer = 4, .shown_ts = 20};
+  struct lock *lock;
+  bool timed_out;
+  assert_true(lock_take(t, &first, LOCK_SESSION, "s", 1, LOCK_OWN, &lock));
+  assert_true(takes_document(t, &first, &lock));
+  assert_false(takes_document(t, &second, &lock)); // the holder is not shared
+  first.shared_ts = 10;
+  assert_false(lock_take(t, &second, LOCK_SESSION, "s", 1, LOCK_OWN, &lock));
+  assert_true(takes_document(t, &second, &lock));
+  second.shared_ts = 20;
+  assert_false(takes_document(t, &third, &lock)); // its view is older than the second holder
+  assert_false(takes_document(t, &sleeper, &lock));
+  assert_true(lock_is_passable(lock, third.writer));
+  assert_false(lock_wait_as(op, lock, &sleeper, LOCK_EXCLUSIVE, 0, &timed_out, NULL));
+  third.shown_ts = 20;
+  assert_false(lock_is_passable(lock, third.writer));
+  lock_release_all(t, &first);
+  assert_false(takes_document(t, &third, &lock)); // it stays closed until its last holder is gone
+  (void)lock_ref(lock);
+  lock_release_all(t, &second);
+  assert_true(takes_document(t, &first, &lock));
+  assert_true(takes_document(t, &third, &lock));
+  lock_release_all(t, &first);
+  lock_release_all(t, &third);
+  lock_forget(t, lock, sleeper.writer);
+}
+
+static void test_passing(void **state) {
+  in_world(passing);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_replaced_proposal_is_lost),
       cmocka_unit_test(test_many_locks_are_released_after_the_step_down),
       cmocka_unit_test(test_modes),
       cmocka_unit_test(test_published_locks),
+      cmocka_unit_test(test_passing),
       cmocka_unit_test(test_full_entries),
       cmocka_unit_test(test_failing),
       cmocka_unit_test(test_random_batches),
