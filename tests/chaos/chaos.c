@@ -34,6 +34,7 @@ static void set_up_workloads(struct run *run) {
   lists_setup(run);
   sets_setup(run);
   counters_setup(run);
+  contention_setup(run);
   streams_setup(run);
   appends_setup(run);
 }

@@ -9,8 +9,8 @@
 
 enum { FIRST_RANGES = 8, MANY_CHUNKS = 24, PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 700, SETUP_MS = 30000, SETTLE_MS = 90000 };
 
-static const char *const loads[] = {"register", "list",     "set",    "counter", "bank",
-                                    "session",  "transfer", "ledger", "append"};
+static const char *const loads[] = {"register", "list",   "set",    "counter",  "bank", "session",
+                                    "transfer", "ledger", "append", "sequence", "queue"};
 enum { LOADS = sizeof loads / sizeof *loads };
 
 static bool run_command(mongoc_client_t *c, const char *db, bson_t *doc, bson_error_t *why) {

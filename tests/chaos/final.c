@@ -160,14 +160,15 @@ void final_check_members(struct run *run) {
 }
 
 void final_checks(struct run *run) {
-  static const char *const loads[] = {"register", "list",     "set",    "counter", "bank",
-                                      "session",  "transfer", "ledger", "append"};
+  static const char *const loads[] = {"register", "list",   "set",    "counter",  "bank", "session",
+                                      "transfer", "ledger", "append", "sequence", "queue"};
   bool settled = fleet_is_sharded(&run->fleet) && chunks_settle(run);
   sets_check(run);
   registers_check(run);
   lists_check(run);
   streams_check(run);
   counters_check(run);
+  contention_check(run);
   if (run_uses(run, "bank")) bank_check(run);
   if (run_uses(run, "transfer")) transfers_check(run);
   appends_check(run);

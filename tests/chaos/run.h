@@ -11,13 +11,14 @@
 
 enum place { PLACE_HASHED, PLACE_RANGED, PLACES }; // {_id: "hashed"}; {k: 1}. Each document's k is its _id.
 
-struct registers; // work_register.c
-struct lists;     // work_list.c
-struct sets;      // work_set.c
-struct counters;  // work_counter.c
-struct transfers; // work_transfer.c
-struct appends;   // work_append.c
-struct streams;   // work_stream.c
+struct registers;  // work_register.c
+struct lists;      // work_list.c
+struct sets;       // work_set.c
+struct counters;   // work_counter.c
+struct contention; // work_contention.c
+struct transfers;  // work_transfer.c
+struct appends;    // work_append.c
+struct streams;    // work_stream.c
 
 struct run {
   uint64_t seed;
@@ -29,6 +30,7 @@ struct run {
   struct lists *lists;
   struct sets *sets;
   struct counters *counters;
+  struct contention *contention;
   struct transfers *transfers;
   struct appends *appends;
   struct streams *streams;
@@ -48,7 +50,7 @@ struct worker { // a thread with a client of its own
 };
 
 // --- workers.c ---
-enum { MAX_WORKERS = 28 };
+enum { MAX_WORKERS = 36 };
 struct workers {
   struct worker list[MAX_WORKERS];
   int n;
@@ -73,6 +75,10 @@ void sets_check(struct run *run);
 void counters_setup(struct run *run);
 void counters_turn(struct worker *w);
 void counters_check(struct run *run);
+void contention_setup(struct run *run); // a sequence and a job queue
+void sequence_turn(struct worker *w);
+void queue_turn(struct worker *w);
+void contention_check(struct run *run);
 void streams_setup(struct run *run); // what change streams tell of the counters
 void streams_turn(struct worker *w);
 void streams_end(struct worker *w);

@@ -19,6 +19,8 @@ static const struct role roles[] = {
     {"list", lists_turn, NULL, 2, 2},
     {"counter", counters_turn, NULL, 2, 3},
     {"counter stream", streams_turn, streams_end, 1, 0},
+    {"sequence", sequence_turn, NULL, 4, 8},
+    {"queue", queue_turn, NULL, 4, 20},
     {"bank", bank_turn, NULL, 1, 3},
     {"session", session_turn, session_end, 1, 3},
     {"set scan", sets_scan_turn, NULL, 1, 0},

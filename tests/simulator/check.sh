@@ -23,6 +23,7 @@ else
   run_seeds "$seed" idle
   run_seeds "$seed-$((seed + 1))" rollbacks
   run_seeds "$seed" sharded-rollbacks
+  run_seeds "$seed" contention
   run_seeds "$seed-$((seed + 1))" ""
 fi
 

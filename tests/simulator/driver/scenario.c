@@ -35,6 +35,8 @@ static const struct workload workloads[] = {
     {"replica-set", 8, chaos_main, 0},
     {"chaos", 9, chaos_main, 2},
     {"transactions", 13, chaos_main, 2, PROTOCOL_COMMIT, "transfer,append"},
+    {"contention", 6, chaos_main, 0, 0, "sequence,queue"},
+    {"sharded-contention", 3, chaos_main, 2, 0, "sequence,queue"},
     {"administrator", 7, administrator_main, 2, PROTOCOL_DDL | PROTOCOL_RESHARDING | PROTOCOL_MOVE_PRIMARY},
     {"combinations", 3, combinations_main, 2, PROTOCOL_COMMIT},
     {"rollbacks", 7, rollbacks_main, 0},
