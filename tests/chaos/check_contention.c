@@ -3,7 +3,9 @@
 
 #include <stdlib.h>
 
+#include "common/base/arena.h"
 #include "common/base/map.h"
+#include "common/base/arena_map.h"
 
 // Records that `key` belongs to `*value`. Returns false if it already belongs to a different number.
 static bool assign(struct map *m, int64_t key, const int64_t *value) {

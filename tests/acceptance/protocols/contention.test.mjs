@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MongoClient, Timestamp } from 'mongodb';
-import { slowOnly } from '../../support/environment.mjs';
+import { longOnly } from '../../support/environment.mjs';
 import { newCluster, newStableCluster, primaryOf, restart, startSet } from '../../support/replica-set.mjs';
 import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
@@ -94,11 +94,12 @@ const PATTERNS = {
     check: documents => assert.deepEqual(documents.map(document => document.isNew), [true, true, true]),
   },
 };
+const QUICK_WITH_ROLLBACKS = ['a counter', 'a capped log'];
 
 for (const [mode, set] of Object.entries({ 'by default': plain, 'with rollbacks': patient })) {
   for (const [title, { documents, options, command, check }] of Object.entries(PATTERNS)) {
     // The clients begin in turn, because a write that is overtaken while it yields may have to wait.
-    test(`W1: the clients of ${title} propose their entries before the first commit ${mode}`, async () => {
+    test(`W1: the clients of ${title} propose their entries before the first commit ${mode}`, longOnly(set === patient && !QUICK_WITH_ROLLBACKS.includes(title)), async () => {
       const name = await set.create(documents, options), before = await set.lastIndex();
       const replies = await set.stalled(times(CLIENTS, () => [command(name)]), async () => assert.ok(await set.lastIndex() >= before + CLIENTS));
       assert.deepEqual(replies.flat().map(codeOf), times(CLIENTS, () => 0));
@@ -182,7 +183,7 @@ test('W2: after a publication, only w: 1 succeeds on the basis of the entry', as
   });
 });
 
-test('W2: a write whose entry may be lost at a step-down gives no result to the writes that have read it', slowOnly(), async t => {
+test('W2: a write whose entry may be lost at a step-down gives no result to the writes that have read it', longOnly(), async t => {
   const set = await start({}, t), name = await set.create(COUNTER), [change, rows] = dependentWrites(name);
   const [, replies] = await set.stalled([[change], rows.map(([, command]) => command)], () => set.primary.run({ replSetStepDown: 60, force: true, secondaryCatchUpPeriodSecs: 0 }));
   assert.deepEqual(replies.map(reply => reply.code), rows.map(() => STEPPED_DOWN));
@@ -263,7 +264,7 @@ test('An upsert does not race with its own batch, its own retry, or a write that
   assert.deepEqual((await plain.contents(name)).map(document => document.n), [2, 1, 2]);
 });
 
-test('W1: a sequence returns no number twice across kills and step-downs', slowOnly(), async t => {
+test('W1: a sequence returns no number twice across kills and step-downs', longOnly(), async t => {
   const members = await startSet(newCluster(t), [{}, {}, {}]), numbers = [];
   const client = new MongoClient(`mongodb://${members.map(member => member.hostPort).join()}/?replicaSet=set`, { heartbeatFrequencyMS: 500, minHeartbeatFrequencyMS: 20 });
   const c = client.db('app').collection('c'), ask = (member, command) => clientOf({ host: member.hostPort }).send(command);
