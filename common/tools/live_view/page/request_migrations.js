@@ -10,8 +10,8 @@ const startOf = row => row.time - stepsOf(row).reduce((sum, ms) => sum + ms, 0);
 const majorOf = version => parseInt(version ?? '') || 0;
 
 /**
- * Returns the migrations from a shard that a router's table lacked. Each migration raises the collection's major version
- * by one, and the shard's version is that of the last one in which it took part.
+ * Returns the migrations from a shard that a router's table lacked. Each migration raises the collection's major
+ * version by one, and the shard's version is that of the last one in which it took part.
  * @param {Event[]} done the collection's migrations before the rejection, oldest first
  * @param {string} shard @param {{sent?: string, wanted?: string}} versions
  */
@@ -23,8 +23,8 @@ function unknownTo(done, shard, { sent, wanted }) {
 }
 
 /**
- * Returns the migrations that can have caused a request's trouble. A record has no values of the shard key, so there are
- * several if they have all moved a chunk between the same two shards.
+ * Returns the migrations that can have caused a request's trouble. A record has no values of the shard key, so there
+ * are several if they have all moved a chunk between the same two shards.
  * @param {RequestRecord} r @param {Event[]} rows `moveChunk.from` of config.changelog, oldest first
  */
 export function migrationsOf(r, rows) {

@@ -103,7 +103,7 @@ function textOf(claims, each = 1) {
 const claimsIn = ({ recording }, from, to) =>
   [...recording.claims.values()].filter(c => c.t >= from - 1 && c.t <= to + 1).sort((a, b) => a.t - b.t);
 
-/** Returns the sentences about the absences and the other faults of the members during an episode. @param {Details} e */
+/** Returns the sentences about the members' absences and other faults during an episode. @param {Details} e */
 export function absencesText(e) {
   const { recording, next, claim, heard, end, hosts } = e;
   const isMember = (/** @type {string} */ name) => hosts.includes(recording.hostOf(name));

@@ -26,8 +26,8 @@ export function placeMarks(news, xOf, width, measure) {
 }
 
 /**
- * Returns the event whose label or mark is at a point. Of the marks that are drawn on top of each other, the one with the
- * label wins, because the user can see only that name.
+ * Returns the event whose label or mark is at a point. Of the marks that are drawn on top of each other, the one with
+ * the label wins, because the user can see only that name.
  * @param {TimeMark[]} marks @param {number} x @param {number} y @returns {{line: News, isLabel: boolean} | undefined}
  */
 export function markAt(marks, x, y) {
