@@ -9,6 +9,7 @@
 #include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/service/streams/batch_limit.h"
 #include "common/service/streams/images.h"
 #include "common/service/streams/output.h"
 #include "common/sharding/catalog_scan.h"
@@ -53,7 +54,8 @@ struct change_stream {
   struct stream_output *output;
   const bson_t *filter; // lets the shards omit events, each of which would cost a call to every source; may be NULL
   const char *db;
-  int64_t until_ms;
+  int64_t until_ms; // the loop time until which the stream waits for the shards; 0 if its batch has an event
+  struct batch_limit limit;
   enum read_mode mode;
   bool is_postponed; // the feeds are not open yet; see open_or_postpone()
   struct feed **feeds;
@@ -456,12 +458,14 @@ static void follow_shards(struct change_stream *s, const struct feed *config) {
     if (!op_sleep(op, PAUSE_MS, err) || !open_or_postpone(op, s, err)) return false;
   }
   if (!use_up(s, err)) return false;
+  if (batch_limit_is_reached(&s->limit, loop_now_ms(op->loop))) return true;
   for (;;) {
     struct feed *first = first_of(s);
     if (first != NULL && all_reached(s, first)) {
       s->used = first;
       if (!is_config(first)) {
         *event = &first->stream->doc;
+        s->limit.skipped++;
         return true;
       }
       follow_shards(s, first);
@@ -493,7 +497,10 @@ static struct stream_place reached(const void *ctx) {
                                         struct error *err) {
   struct change_stream *s = ctx;
   s->until_ms = until_ms;
-  return stream_output_next(op, s->output, doc, err) || stream_label_error(err, op->arena);
+  s->limit.until_ms = s->cursor->until_ms;
+  if (!stream_output_next(op, s->output, doc, err)) return stream_label_error(err, op->arena);
+  if (*doc != NULL) s->limit.skipped--;
+  return true;
 }
 
 static bool has_ended(const void *ctx) {
@@ -501,7 +508,9 @@ static bool has_ended(const void *ctx) {
 }
 
 static void describe(void *ctx, const bson_t *batch, bson_t *cursor) {
-  stream_output_describe(((struct change_stream *)ctx)->output, batch, cursor);
+  struct change_stream *s = ctx;
+  s->limit.skipped = 0; // the batch is complete
+  stream_output_describe(s->output, batch, cursor);
 }
 
 static void open_branch(struct operation *op, size_t i, void *ctx) {

@@ -292,6 +292,7 @@ void cursor_rename(struct node *n, const bson_t *reply, const char *ns) {
   struct repl *repl = request_node(r)->repl;
   int64_t until_ms = cursor_awaits_until(r);
   size_t empty = batch->len;
+  if (c->begin_batch) c->begin_batch(c->ctx, until_ms);
   for (;;) {
     uint64_t seen = repl_last_applied(repl).index, readable = majority_read_time(repl);
     if (!fill_batch(r->op, c, batch_size, false, batch, more, err)) return false;
@@ -299,8 +300,9 @@ void cursor_rename(struct node *n, const bson_t *reply, const char *ns) {
     if (!c->awaits || !c->tailable || batch->len > empty || (c->tells && c->tells(c->ctx))) return true;
     if (c->save) c->save(c->ctx);
     r->waited = true;
+    if (loop_now_ms(r->op->loop) >= until_ms) return true;
     // The majority commit point may have advanced while the batch was filled.
-    if (majority_read_time(repl) > readable && loop_now_ms(r->op->loop) < until_ms) continue;
+    if (majority_read_time(repl) > readable) continue;
     WAITING(r->op, newData, NULL);
     if (!repl_await_news(r->op, repl, seen, until_ms, err)) return !err->code;
   }

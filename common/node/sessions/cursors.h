@@ -28,6 +28,8 @@ struct cursor {
   bool tailable, awaits;
   // Returns true if even an empty batch has news for the reader, so that getMore stops waiting. May be NULL.
   bool (*tells)(void *ctx);
+  // Announces a getMore, and the loop time at which its batch is due. May be NULL.
+  void (*begin_batch)(void *ctx, int64_t until_ms);
   // Appends fields to the reply's `cursor` document. May be NULL.
   void (*describe)(void *ctx, const bson_t *batch, bson_t *cursor);
   void *ctx;

@@ -14,6 +14,8 @@
 
 // The longest waits of _reachTime for a cursor. A primary proposes its entry at once, but a secondary must ask for it.
 enum { PRIMARY_REACH_MS = 50, SECONDARY_REACH_MS = 1000 };
+// The time after which a first batch stops skipping events. The client's maxAwaitTimeMS arrives only with its getMore.
+enum { FIRST_BATCH_MS = 20 };
 // The router's filter has no work budget here, so it applies only up to these sizes. The router applies it again.
 enum { FILTER_BYTES = 2048, FILTERED_EVENT_BYTES = 65536 };
 
@@ -23,8 +25,9 @@ struct change_stream {
   struct log_stream *log;
   struct stream_output *output; // NULL for a router, which gets the events unprocessed
   struct match *filter;         // the filter that a router has sent; may be NULL
-  bool dry;                     // the last read reached the end of the log
-  uint64_t wanted;              // a router waits until the log was read up to this time; 0 = it does not
+  struct batch_limit limit;
+  bool dry;        // the last read reached the end of the log, or the limit
+  uint64_t wanted; // a router waits until the log was read up to this time; 0 = it does not
 };
 
 // Only the events of documents are omitted, because others can end the stream. A slice has no documentKey.
@@ -47,8 +50,14 @@ static bool is_unwanted(const struct match *filter, const bson_t *event) {
   // A lookup's listCollections holds the overlay without reading it. A rollback must not kill the cursor for that reason.
   operation_concern(op)->pending_term = 0;
   s->dry = !*doc;
+  // A router may skip any event itself, and it cannot reply to its client while it waits for this batch.
+  if (*doc && s->output) s->limit.skipped--;
   if (s->output && stream_output_ended(s->output)) s->cursor->tailable = false;
   return true;
+}
+
+static void begin_batch(void *ctx, int64_t until_ms) {
+  ((struct change_stream *)ctx)->limit = (struct batch_limit){.until_ms = until_ms};
 }
 
 static bool is_ended(const void *ctx) {
@@ -81,7 +90,7 @@ static bool tells(void *ctx) {
   struct node *n = request_node(r);
   if (!namespace_allows(n->store, ns, FEATURE_CHANGE_STREAMS, err) || !stream_spec_parse(r, a, stages, &s->spec, err))
     return false;
-  s->log = log_stream_new(a, n, &s->spec);
+  s->log = log_stream_new(a, n, &s->spec, &s->limit);
   if (s->spec.shard) {
     const bson_t *filter = event_filter(&s->spec, a, stages);
     struct match *m = filter->len <= FILTER_BYTES ? match_parse(a, filter, &(struct match_options){0}, NULL) : NULL;
@@ -107,9 +116,11 @@ bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, 
   c->at_end = is_ended;
   c->describe = describe;
   c->tells = tells;
+  c->begin_batch = begin_batch;
   c->tailable = c->awaits = true;
   c->ctx = s;
   c->work = "PlanExecutor error during aggregation";
+  begin_batch(s, loop_now_ms(r->op->loop) + FIRST_BATCH_MS);
   return cursor_reply(r, c, batch_size, false, reply, err);
 }
 
@@ -118,6 +129,7 @@ bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, 
 [[nodiscard]] static bool append_execution(struct operation *op, struct change_stream *s, bson_t *to,
                                            struct error *err) {
   int64_t begun = clock_mono_ms(), n = 0;
+  begin_batch(s, INT64_MAX);
   for (const bson_t *doc;; n++) {
     if (!op_yield_if_due(op, err) || !next_event(op, s, &doc, err)) return false;
     if (!doc) break;

@@ -10,6 +10,7 @@
 #include "common/node/streams/late_commits.h"
 #include "common/node/streams/log_events.h"
 #include "common/service/parameters/cluster_parameters.h"
+#include "common/service/streams/split.h"
 
 enum { MOST_BYTES = 1 << 20 };
 
@@ -22,6 +23,9 @@ struct log_stream {
   uint64_t next;    // the log index of the next entry; 0 = not looked up yet
   uint64_t next_ts; // that entry's events before this time have been read; 0 = none
   uint64_t read;    // all events up to this time have been returned
+  struct batch_limit *limit;
+  struct arena *passed_arena;
+  struct stream_place passed; // the last event before the limit ended a batch; it can be later than `read`
   struct late_commits *late;
   struct arena *options_arena;
   const bson_t *options; // the document of changeStreamOptions as of `options_index`, or NULL
@@ -29,9 +33,12 @@ struct log_stream {
   bool more; // the last fill() ended at the end of a window, before the end of the log
 };
 
-struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec) {
+struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec,
+                                  struct batch_limit *limit) {
   struct log_stream *s = arena_zalloc(a, sizeof *s);
   *s = (struct log_stream){.node = n, .spec = spec, .window = arena_child(a), .options_arena = arena_child(a)};
+  s->limit = limit;
+  s->passed_arena = arena_child(a);
   if (!spec->starts) spec->start = place_before(repl_last_applied(n->repl).ts + 1);
   s->late = late_commits_new(a, n, spec);
   return s;
@@ -115,8 +122,14 @@ static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *en
   struct log_stream *s = f->s;
   struct entry_place p = log_events_place(s->spec, entry);
   f->stopped = p.late ? p.first.ts > f->settled : !add_entry(f, entry, p);
-  if (!f->stopped) s->next = index + 1;
-  return !f->stopped;
+  if (f->stopped) return false;
+  s->next = index + 1;
+  // A long run of entries without events also ends the window, so that the stream can report its progress.
+  if (!s->events.n && f->bytes >= MOST_BYTES && !p.late && p.last_ts < f->settled) {
+    f->settled = p.last_ts;
+    s->more = true;
+  }
+  return true;
 }
 
 // Reads the options again only after an entry has been applied, because a stream calls this for each event.
@@ -152,18 +165,34 @@ static void follow_expiry(struct log_stream *s) {
   return f.ok && memory_check(err); // An update description may be incomplete otherwise.
 }
 
+// Returns true if the batch ends after the last returned event, and notes that event's place. A time would not do,
+// because all events of a transaction share theirs. The slices of an event stay together, because they share its place.
+static bool ends_batch(const struct operation *op, struct log_stream *s) {
+  bson_t token;
+  if (!s->at || !batch_limit_is_reached(s->limit, loop_now_ms(op->loop))) return false;
+  const bson_t *last = s->events.list[s->at - 1];
+  if (doc_has(last, STREAM_SLICE) || !doc_doc(last, "_id", &token)) return false;
+  arena_reset(s->passed_arena);
+  if (!place_of_token(s->passed_arena, &token, &s->passed, NULL)) s->passed = (struct stream_place){0};
+  return s->passed.event;
+}
+
 bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, struct error *err) {
   struct log_stream *s = ctx;
   *event = NULL;
-  for (bool empty = s->at == s->events.n; empty; empty = !s->events.n && s->more)
+  if (ends_batch(op, s)) return true;
+  for (bool empty = s->at == s->events.n; empty;
+       empty = !s->events.n && s->more && loop_now_ms(op->loop) < s->limit->until_ms)
     if (!op_yield_if_due(op, err) || !fill(op, s, err)) return read_failed(err);
   if (s->at == s->events.n) return true;
   follow_expiry(s); // An idle cursor can keep its events for a long time.
+  s->limit->skipped++;
   *event = log_event_expire_images(&s->events, s->events.list[s->at++]);
   return true;
 }
 
 struct stream_place log_stream_reached(const void *ctx) {
   const struct log_stream *s = ctx;
-  return s->read < s->spec->start.ts ? s->spec->start : place_before(s->read + 1);
+  struct stream_place read = s->read < s->spec->start.ts ? s->spec->start : place_before(s->read + 1);
+  return place_compare(&s->passed, &read) > 0 ? s->passed : read;
 }
