@@ -8,7 +8,8 @@
 #include "common/query/text/text.h"
 
 enum {
-  MOST_ORS = 4, // the number of $or operators of one conjunction that are considered
+  MOST_ORS = 4,   // the number of $or operators of one conjunction that are considered
+  MOST_DEPTH = 8, // the levels of nested $or operators that are split
   // The conditions outside the $or are analysed again for each branch, without yielding. This limits their total size.
   MOST_BYTES = 4 << 20,
   MOST_RIVALS = 256,      // for all branches of a plan
@@ -118,16 +119,18 @@ static bool has_or(const struct builder *b, struct match_branch from, size_t whi
 }
 
 // Adds the scans for one $or of `from`. If a branch has no index, it adds nothing and returns false.
-static bool add_or(struct builder *b, struct match_branch from, size_t which) {
+static bool add_or(struct builder *b, struct match_branch from, size_t which, int depth) {
   struct match_branch *branches;
-  size_t before = b->n, n = match_split(b->g->arena, from, which, b->branches_left, &branches);
-  if (!n || n > b->branches_left) return false;
-  b->branches_left -= n;
+  // The branches of a filter that is only an $or share no conditions, so their size needs no limit.
+  size_t most = !from.bare && match_is_or(from.whole) ? PLAN_MAX_BRANCHES : b->branches_left;
+  size_t before = b->n, n = depth < MOST_DEPTH ? match_split(b->g->arena, from, which, most, &branches) : 0;
+  if (!n || n > most) return false;
+  b->branches_left -= BSON_MIN(n, b->branches_left);
   if (!from.bare) b->rivals_each = BSON_MAX(MOST_RIVALS / n, 1);
   for (struct match_branch *one = branches; one < branches + n; one++) {
     bool added = !b->deep && add_scan(b, *one);
     b->left_whole |= added && has_or(b, *one, 0);
-    for (size_t i = 0; !added && i < MOST_ORS; i++) added = add_or(b, *one, i);
+    for (size_t i = 0; !added && i < MOST_ORS; i++) added = add_or(b, *one, i, depth + 1);
     if (added || (b->deep && add_scan(b, *one))) continue;
     b->n = before;
     return false;
@@ -139,9 +142,9 @@ static bool add_or(struct builder *b, struct match_branch from, size_t which) {
 static bool build(struct builder b, size_t which, struct plan *out, bool *left_whole) {
   const struct query *q = b.g->query;
   size_t by_size = MOST_BYTES / q->filter->len, files = BSON_MAX(b.g->collection->n_files, 1);
-  b.branches_left = match_is_or(q->match) ? PLAN_MAX_BRANCHES : BSON_MIN(PLAN_MAX_BRANCHES, by_size);
+  b.branches_left = BSON_MIN(PLAN_MAX_BRANCHES, by_size);
   b.rivals_left = b.tries ? BSON_MIN(BSON_MIN(MOST_RIVALS, by_size / 2), MOST_SOURCES / files) : 0;
-  if (!add_or(&b, (struct match_branch){q->match}, which)) return false;
+  if (!add_or(&b, (struct match_branch){q->match}, which, 0)) return false;
   *out = (struct plan){.branches = b.scans, .n_branches = b.n, .gives_sort = b.sorted};
   plan_join_branches(out);
   *left_whole = b.left_whole;
