@@ -68,8 +68,10 @@ static bool filter_implies(struct arena *a, const struct match *m, const struct 
 
 // Returns true if the query implies all filters of an $and, or one filter of an $or.
 static bool implies_list(struct arena *a, const struct match *m, const struct collation *c, const bson_iter_t *list) {
+  enum { MOST_BYTES = 4096 }; // a longer list would use up the planning time of every query
   bool any = !strcmp(bson_iter_key(list), "$or");
   if ((!any && strcmp(bson_iter_key(list), "$and") != 0) || !BSON_ITER_HOLDS_ARRAY(list)) return false;
+  if (iter_child(a, list)->len > MOST_BYTES) return false;
   for (bson_iter_t it = iter_children(list); bson_iter_next(&it);) {
     if (match_planning_is_late(m)) return false;
     if (filter_implies(a, m, c, iter_child(a, &it)) == any) return any;
