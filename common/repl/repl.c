@@ -18,6 +18,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/store/files/pairing.h"
+#include "common/store/backpressure.h"
 
 enum { DRAIN_MS = 2000 }; // how long a shutdown waits for pending proposals
 
@@ -348,7 +349,8 @@ void repl_stop(struct operation *op, struct repl *r) {
   event_signal(&r->progressed);
   (void)uv_timer_stop(&r->timer);
   repl_end_jobs(op, r);
-  if (r->consensus && !r->apply.replay_target) (void)pacing_snapshot(op, r);
+  // Many files are left to store_close(), which has a time limit.
+  if (r->consensus && !r->apply.replay_target && !store_has_many_unsynced(r->store)) (void)pacing_snapshot(op, r);
   proposals_lose(&r->proposals, ERR_ShutdownInProgress);
   overlay_stop(op, r);
   store_watch_log(r->store, NULL, NULL);

@@ -10,16 +10,10 @@ enum {
   RELEASE_MS = 3000,
 };
 
-static bool lags(const struct db *d) {
-  return d->checkpoint == CHECKPOINT_THROTTLED ||
-         (d->checkpoint == CHECKPOINT_RUNNING && d->wal_bytes > db_wal_limit(d));
-}
-
-// Every write calls this function, so it skips the closed files. Their number has no limit, and their WALs cannot grow.
+// The WAL of a closed file cannot grow, so its checkpoint holds up no write.
 static bool checkpoint_lags(const struct store *s) {
-  for (const struct db *d = s->newest; d; d = d->older)
-    if (lags(d)) return true;
-  return lags(&s->catalog) || lags(&s->internal);
+  const struct db *d = s->checkpointed;
+  return d && d->sql && (d->checkpoint == CHECKPOINT_THROTTLED || d->wal_bytes > db_wal_limit(d));
 }
 
 static bool awaits_wal_release(struct store *s, int64_t since_ms) {
@@ -34,6 +28,13 @@ enum store_wait store_why_wait(struct store *s, enum store_work work, int64_t si
   if (work != WORK_CATCHING_UP && awaits_wal_release(s, since_ms)) return WAIT_WAL_RELEASE;
   if (work == WORK_BULK_PROPOSING && s->delays_bulk) return WAIT_BULK_CHECKPOINT;
   return checkpoint_lags(s) ? WAIT_CHECKPOINT_LAGS : WAIT_NONE;
+}
+
+bool store_has_many_unsynced(const struct store *s) {
+  enum { MANY = 64 };
+  size_t n = 0;
+  for (const struct db *d = s->all; d; d = d->next) n += d->unsynced || d->fresh || d->txn == DB_WRITE;
+  return n > MANY;
 }
 
 const char *store_wait_text(enum store_wait why) {

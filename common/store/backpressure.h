@@ -42,4 +42,7 @@ enum store_wait store_why_wait(struct store *s, enum store_work work, int64_t si
 // Returns the awaited event as the end of a sentence "... waiting for".
 const char *store_wait_text(enum store_wait why);
 
+// Returns true if a snapshot would have to sync so many files that it could take seconds.
+bool store_has_many_unsynced(const struct store *s);
+
 #endif

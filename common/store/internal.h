@@ -137,7 +137,13 @@ struct store {
   struct db catalog, internal;
   struct db *all;             // every database, open or not
   struct db *newest, *oldest; // open range and ids files, by last use
+  struct db *awake;           // the databases that the tick visits, because a visit to thousands takes milliseconds
+  size_t n_awake;
+  uint64_t rested_wal_bytes; // the size of the WALs of all others
+  struct db *next_due;       // where store_commit_due() continues; NULL = at the start of `awake`
+  struct db *checkpointed;   // the database whose checkpoint is running, or NULL; the mutex `maintenance` allows one
   size_t n_open, max_open;
+  size_t withheld;  // how far max_open has been lowered because memory is scarce
   size_t most_open; // the limit while an entry needs more than max_open; it follows the limit on descriptors
   struct memory_pool spare_dbs;
   size_t n_known;          // databases in `all`
@@ -205,6 +211,11 @@ void store_opened(struct store *s, struct db *d);
 void store_closed(struct store *s, struct db *d);
 void store_used(struct store *s, struct db *d);
 void store_trim_open(struct store *s);
+// A database rests while it needs no maintenance. A transaction, a checkpoint, opening and closing wake it.
+void store_rest_db(struct store *s, struct db *d);
+void store_wake_db(void *store, struct db *d); // Does nothing unless the database rests.
+void store_limit_open(struct store *s); // Sets the limits of a new store from the process's descriptors and memory.
+void store_adapt_open(struct store *s); // Lowers or restores the limit as the free memory changes. May close databases.
 // Call it after a database could not be opened. If descriptors were short, it closes another database and returns true.
 bool store_free_descriptors(struct store *s);
 
@@ -369,7 +380,11 @@ struct sync_job { // the paths that the thread pool must sync
   } files, databases, names; // `databases` are synced through SQLite; for `names`, the parent directory is synced
 };
 bool db_has_transaction(const struct db *d); // Returns true if it has a transaction that may be committed now.
+// Runs a job in the thread pool in several parts, so that a stop need not wait for thousands of syncs. Fails if the
+// operation is interrupted. Yields.
+[[nodiscard]] bool sync_in_pool(struct operation *op, const struct sync_job *j, struct error *err);
 void store_commit_all(struct store *s);
+// Commits the transactions that are due. If there are too many for one step, the next call continues with the others.
 void store_commit_due(struct store *s, int64_t now_ms);
 void sync_add_wal(struct db *d, struct sync_job *j);
 // Adds the WAL, and also the database file if it has never been synced.

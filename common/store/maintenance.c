@@ -161,12 +161,20 @@ static void checkpoint_closed(struct operation *op, struct db *d) {
   if (j.copied_frames == j.wal_frames && !db_wal_file_bytes(d)) d->unsynced = false;
 }
 
+// Begins the checkpoint of `d`, or ends the running one if `d` is NULL.
+static void set_checkpointed(struct store *s, struct db *d) {
+  INVARIANT(!d != !s->checkpointed);
+  if (d) store_wake_db(s, d);
+  (d ? d : s->checkpointed)->checkpoint = d ? CHECKPOINT_RUNNING : CHECKPOINT_NONE;
+  s->checkpointed = d;
+}
+
 // Also truncates the WAL's file if it has more than `most` bytes.
 static void checkpoint(struct operation *op, struct store *s, struct db *d, size_t most) {
   int64_t start = clock_mono_ms();
   int64_t wal = (int64_t)d->wal_bytes;
   d->pins++;
-  d->checkpoint = CHECKPOINT_RUNNING;
+  set_checkpointed(s, d);
   if (d->sql) {
     s->delays_bulk = d->commit_mode != COMMIT_PROMPT;
     checkpoint_open(op, s, d, most);
@@ -175,7 +183,7 @@ static void checkpoint(struct operation *op, struct store *s, struct db *d, size
   } else {
     checkpoint_closed(op, d);
   }
-  d->checkpoint = CHECKPOINT_NONE;
+  set_checkpointed(s, NULL);
   d->pins--;
   log_debug("STORAGE", "Checkpoint", "path:s walBytes:l millis:l", d->path, wal, clock_mono_ms() - start);
 }
@@ -203,13 +211,13 @@ static uint64_t confirmed_dirty(uint64_t estimate) {
 // Returns the bytes that the open transactions will add to the WALs.
 static uint64_t uncommitted_bytes(const struct store *s) {
   uint64_t bytes = 0, new_files = 0;
-  for (const struct db *d = s->all; d; d = d->next) *(d->in_memory ? &new_files : &bytes) += d->dirty_bytes;
+  for (const struct db *d = s->awake; d; d = d->next_awake) *(d->in_memory ? &new_files : &bytes) += d->dirty_bytes;
   return confirmed_dirty(bytes) + new_files;
 }
 
 static void count_uncopied(struct store *s) {
-  s->uncopied_bytes = s->wal_bytes = uncommitted_bytes(s);
-  for (const struct db *d = s->all; d; d = d->next) {
+  s->uncopied_bytes = s->wal_bytes = uncommitted_bytes(s) + s->rested_wal_bytes;
+  for (const struct db *d = s->awake; d; d = d->next_awake) {
     s->uncopied_bytes += growth_bytes(d);
     s->wal_bytes += d->wal_bytes;
   }
@@ -227,12 +235,13 @@ static bool needs_checkpoint(const struct store *s, const struct db *d) {
 }
 
 static void run_checkpoints(struct operation *op, struct store *s) {
-  struct db *first = s->all;
-  while (first && !needs_checkpoint(s, first)) first = first->next;
+  struct db *first = s->awake;
+  while (first && !needs_checkpoint(s, first)) first = first->next_awake;
   if (!first) return;
   size_t n;
   struct db **list = list_all(s, &n);
-  for (size_t i = 0; i < n; i++) {
+  struct error err;
+  for (size_t i = 0; i < n && op_check(op, &err); i++) {
     if (needs_checkpoint(s, list[i])) store_checkpoint(op, s, list[i]);
   }
   release_list(list, n);
@@ -271,7 +280,7 @@ static size_t modest_wal_bytes(const struct db *d) {
 static struct db *most_wasteful(const struct store *s) {
   struct db *found = NULL;
   size_t most = 0;
-  for (struct db *d = s->all; d; d = d->next) {
+  for (struct db *d = s->awake; d; d = d->next_awake) {
     if (!d->sql || d->commit_mode != COMMIT_PROMPT || !db_wal_past(d, modest_wal_bytes(d) + most)) continue;
     most = d->wal_bytes - modest_wal_bytes(d);
     found = d;
@@ -293,8 +302,8 @@ static bool is_idle(const struct db *d, int64_t now_ms) {
 }
 
 void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_ms) {
-  struct db *d = s->all;
-  for (; d; d = d->next) {
+  struct db *d = s->awake;
+  for (; d; d = d->next_awake) {
     if (!is_idle(d, now_ms)) continue;
     d->written_ms = 0; // one attempt for each idle period
     if (db_wal_file_bytes(d) > (size_t)tunables.idle_wal_bytes && fits(s, d)) break;
@@ -303,10 +312,10 @@ void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_m
   if (!d) return;
   d->pins++;
   // The file is idle, so one pass normally copies everything, and no write has to be held.
-  d->checkpoint = CHECKPOINT_RUNNING;
+  set_checkpointed(s, d);
   (void)pool_pass(op, s, d);
   op_run_in_pool(op, forget_cached_wal, d->path);
-  d->checkpoint = CHECKPOINT_NONE;
+  set_checkpointed(s, NULL);
   scans_save_all(s);
   if (d->sql && !d->written && d->txn != DB_WRITE) {
     db_commit(d);
@@ -359,18 +368,41 @@ static void commit_deferred(struct operation *op, struct store *s) {
   }
 }
 
+// Returns true if no later tick has anything to do for the database, unless it is used or closed.
+static bool may_rest(const struct db *d) {
+  size_t small = (size_t)tunables.idle_wal_bytes;
+  if (!d->sql) return !d->wal_bytes;
+  if (d->txn != DB_IDLE || d->written || d->wal_allowance) return false;
+  return d->wal_bytes <= BSON_MIN(small, d->limits->checkpoint_wal) &&
+         (!d->written_ms || db_wal_file_bytes(d) <= small);
+}
+
+static void rest_idle_files(struct store *s) {
+  for (struct db *d = s->awake, *next; d; d = next) {
+    next = d->next_awake;
+    if (!may_rest(d)) continue;
+    if (d->sql) d->written_ms = 0; // It has no WAL to release when it becomes idle.
+    store_rest_db(s, d);
+  }
+}
+
 // The caller holds the mutex `maintenance`, so no checkpoint runs and nothing holds entries back.
 static void check_state(const struct store *s) {
-  size_t known = 0, open = 0;
-  INVARIANT(!s->entry && !s->holds && !s->delays_bulk);
-  for (const struct db *d = s->all; d; d = d->next) {
+  size_t known = 0, open = 0, awake = 0;
+  INVARIANT(!s->entry && !s->holds && !s->delays_bulk && !s->checkpointed);
+  for (const struct db *d = s->awake; d; d = d->next_awake) {
     db_check_state(d);
     INVARIANT(d->checkpoint == CHECKPOINT_NONE && !d->entry);
+  }
+  if (!slow_invariants) return;
+  for (const struct db *d = s->all; d; d = d->next) {
+    INVARIANT(!d->rests || (d->txn == DB_IDLE && d->wal_bytes == d->rested_wal_bytes));
     known++;
+    awake += !d->rests;
     open += d->sql && d != &s->catalog && d != &s->internal;
   }
   INVARIANT(known == s->n_known);
-  INVARIANT_SLOW(open == s->n_open);
+  INVARIANT(awake == s->n_awake && open == s->n_open);
 }
 
 void store_tick(struct operation *op, struct store *s) {
@@ -389,7 +421,9 @@ void store_tick(struct operation *op, struct store *s) {
   ids_purge(s);
   history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_SECONDS) << 32);
   shared_parts_trim(s);
+  store_adapt_open(s);
   policy_release_memory(op, s, clock_mono_ms());
+  rest_idle_files(s);
   check_state(s);
   mutex_unlock(&s->maintenance);
 }
@@ -419,6 +453,11 @@ static void record_snapshot(struct operation *op, struct store *s, uint64_t inde
   sync_free(&j);
 }
 
+static bool mark_directory(void *ctx, const void *key, size_t len, void *value) {
+  ((struct collection_core *)value)->new_files = true;
+  return true;
+}
+
 uint64_t store_snapshot(struct operation *op, struct store *s) {
   struct error err = {0};
   while (!store_may_commit(s))
@@ -440,13 +479,14 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
     pairing_list_file(s, list[i], &manifest);
     all = op_yield_if_due(op, &err);
   }
+  if (all) sync_add_directories(s, &j);
+  all = all && sync_in_pool(op, &j, &err);
   if (all) {
-    sync_add_directories(s, &j);
-    op_run_in_pool(op, sync_run, &j);
     record_snapshot(op, s, index, &manifest);
   } else {
-    // The snapshot was interrupted before its sync, so every file must be synced by the next one.
+    // The snapshot was interrupted before the end of its sync, so every file must be synced by the next one.
     for (size_t i = 0; i < n; i++) list[i]->fresh = list[i]->unsynced = true;
+    map_each(s->by_uuid, mark_directory, NULL);
   }
   release_list(list, n);
   bson_destroy(&manifest);

@@ -1,7 +1,7 @@
 // Opens and closes a member's data directory.
+#include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
-#include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/store.h"
 
@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,8 +18,6 @@
 #include "common/store/files/page_cache.h"
 #include "common/store/internal.h"
 #include "common/store/mvcc/shared_versions.h"
-
-enum { LEAST_OPEN_FILES = 4 };
 
 // --- the directory ---
 
@@ -204,21 +201,13 @@ void store_free(struct store *s) {
   free(s);
 }
 
-// The open files may take a third of the descriptors. Connections and the jobs of the thread pool need the others.
-static size_t affordable_files(void) {
-  struct rlimit limit;
-  size_t files = getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 3 / DB_DESCRIPTORS : SIZE_MAX;
-  return files > LEAST_OPEN_FILES ? files : LEAST_OPEN_FILES;
-}
-
 struct store *store_alloc(const char *base, uint64_t generation, const char *role) {
   struct store *s = object_new(sizeof *s);
   s->base = string_new("%s", base);
   s->role = string_new("%s", role);
   s->lock_fd = -1;
   s->limits = *db_default_limits();
-  s->most_open = affordable_files();
-  s->max_open = s->most_open < (size_t)tunables.open_files ? s->most_open : (size_t)tunables.open_files;
+  store_limit_open(s);
   s->by_ns = map_new();
   s->by_uuid = map_new();
   s->files = map_new();
@@ -259,7 +248,6 @@ struct store *store_open(const struct store_options *o, struct error *err) {
   struct store *s = store_alloc(o->dbpath, 0, o->role);
   policy_start(s, o->cache_bytes);
   if (o->max_open_files) s->max_open = o->max_open_files;
-  if (s->max_open < LEAST_OPEN_FILES) s->max_open = LEAST_OPEN_FILES;
   if (s->most_open < s->max_open) s->most_open = s->max_open;
   if (!lock_directory(s, err) || !load_generation(s, o, err)) {
     store_free(s);
@@ -288,23 +276,53 @@ void store_replay_done(struct store *s) {
   history_begin(&s->history, s->last_ts);
 }
 
-// Syncs all other files first and then records that in the catalog, so that the next start replays nothing.
-void store_close(struct store *s) {
-  if (!s) return;
-  store_commit_all(s);
-  struct sync_job j = {0};
-  bson_t manifest = BSON_INITIALIZER;
+// Closes and syncs all files except the catalog, and lists them in the manifest. Each needs several syncs, so thousands
+// would outlast the ten seconds that Docker allows for a stop. Returns false if it has run out of time.
+static bool close_durably(struct store *s, bson_t *manifest) {
+  enum { SURE_FILES = 64, LIMIT_MS = 2000 };
+  int64_t end_ms = clock_mono_ms() + LIMIT_MS;
+  size_t closed = 0;
   for (struct db *d = s->all; d; d = d->next) {
     if (d == &s->catalog) continue;
+    if (++closed > SURE_FILES && clock_mono_ms() > end_ms) return false;
+    struct sync_job j = {0};
+    if (d->sql) db_commit(d);
     if (d->sql && d != &s->internal) store_closed(s, d);
     db_close(d, d->wal_bytes + FULL_BYTES <= room_left(s->dbpath));
     d->unsynced = true; // A WAL remains if the database was already closed, or if another process has the file open.
     sync_add_database(d, &j);
-    pairing_list_file(s, d, &manifest);
+    sync_run(&j);
+    sync_free(&j);
+    pairing_list_file(s, d, manifest);
   }
+  struct sync_job j = {0};
   sync_add_directories(s, &j);
   sync_run(&j);
   sync_free(&j);
+  return true;
+}
+
+// Leaves the remaining files as a kill would. The log has all entries since the last snapshot, so nothing is lost.
+static void abandon_files(struct store *s) {
+  log_info("STORAGE", "Too many data files are left to sync; the next start applies their changes from the log",
+           "files:l", (int64_t)s->n_open);
+  for (struct db *d = s->all; d; d = d->next) {
+    if (d->sql && d != &s->catalog && d != &s->internal) store_closed(s, d);
+    db_discard(d);
+  }
+}
+
+// Syncs all other files first and then records that in the catalog, so that the next start replays nothing.
+void store_close(struct store *s) {
+  if (!s) return;
+  bson_t manifest = BSON_INITIALIZER;
+  scans_save_all(s);
+  if (!close_durably(s, &manifest)) {
+    bson_destroy(&manifest);
+    abandon_files(s);
+    store_free(s);
+    return;
+  }
   s->snapshot = s->applied;
   pairing_write_manifest(s, &manifest);
   bson_destroy(&manifest);

@@ -39,7 +39,7 @@ struct store_options {
   const char *dbpath;
   const char *role;      // "shardd" or "configsvr"; a directory of the other role is rejected
   size_t cache_bytes;    // the total for all open files; 0 = it adapts to the load and the memory
-  size_t max_open_files; // 0 = 256, or fewer if the process has a low limit on descriptors
+  size_t max_open_files; // 0 = as many as the memory and the limit on descriptors allow (files/open_files.c)
   // Reads the summary of the Raft log (files/pairing.h). It is called after the directory has been locked. If it is
   // NULL, the store uses the first directory generation and does not compare the files with a log.
   bool (*read_log)(const char *dbpath, struct log_summary *out, struct error *err);

@@ -117,8 +117,10 @@ void policy_entry_applied(struct store *s, struct db *d) {
   d->entry_bytes += s->policy.entry_bytes;
   d->written = true;
   if (is_interactive(s, d)) d->bulk_load = false;
-  if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d))
+  if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d)) {
     d->commit_mode = COMMIT_DEFERRED;
+    s->policy.defers = true;
+  }
   if (d->dirty_bytes < d->limits->commit_dirty) return;
   if (d->commit_mode != COMMIT_DEFERRED || d->dirty_bytes >= 2 * most || replay_reaches(s, d, MOST_REPLAY))
     commit_in_entry(s, d);
@@ -135,7 +137,7 @@ struct db *policy_next_due(struct store *s, int64_t now_ms) {
   struct db *largest = NULL, *due = NULL;
   size_t bytes = 0;
   adapt_to_disk(s);
-  for (struct db *d = s->all; d; d = d->next) {
+  for (struct db *d = s->awake; d; d = d->next_awake) {
     if (d->written) d->written_ms = now_ms;
     d->written = false;
     if (d->commit_mode != COMMIT_DEFERRED || !db_has_transaction(d)) continue;
@@ -144,6 +146,7 @@ struct db *policy_next_due(struct store *s, int64_t now_ms) {
     if (!largest || d->dirty_bytes > largest->dirty_bytes) largest = d;
     if (is_due(s, d, now_ms) && (!due || d->since_ms < due->since_ms)) due = d;
   }
+  s->policy.defers = largest != NULL;
   return due ? due : bytes >= deferrable_bytes(s) ? largest : NULL;
 }
 
@@ -186,7 +189,7 @@ void policy_commit(struct operation *op, struct store *s, struct db *d) {
 }
 
 bool policy_defers_commits(const struct store *s) {
-  for (const struct db *d = s->all; d; d = d->next) {
+  for (const struct db *d = s->awake; d; d = d->next_awake) {
     if (d->commit_mode == COMMIT_DEFERRED && !is_interactive(s, d) && !replay_reaches(s, d, NEARLY_DUE)) return true;
   }
   return false;
@@ -198,11 +201,11 @@ static bool must_not_grow(const struct store *s, const struct db *d) {
           (d->checkpoint != CHECKPOINT_NONE && d->bulk_load && d->dirty_bytes > PASS_BYTES));
 }
 
-// This function runs for each entry, so it skips the closed files, which have no transaction.
+// This function runs for each entry, so it visits the files only during a load.
 bool policy_holds(const struct store *s) {
-  for (const struct db *d = s->newest; d; d = d->older)
+  for (const struct db *d = s->policy.defers ? s->awake : NULL; d; d = d->next_awake)
     if (must_not_grow(s, d)) return true;
-  return must_not_grow(s, &s->catalog) || must_not_grow(s, &s->internal);
+  return false;
 }
 
 size_t policy_checkpoint_bytes(const struct db *d) {

@@ -41,6 +41,7 @@ struct commit_policy {
   size_t entry_documents;      // the number of users' documents that it has changed so far
   bool bulk_entry;             // that entry has many changes
   unsigned completions;        // running calls of store_complete_indexes()
+  bool defers;                 // false if no open transaction is deferred
   int64_t deferred_ms;         // when a transaction was last seen to be deferred
   int64_t window_ms;           // when the current period of observing the cache began
   size_t window_accesses;      // page_cache_stats().accesses at that time

@@ -281,7 +281,7 @@ void db_close(struct db *d, bool checkpoint) {
   db_commit(d);
   if (d->owner_ops) d->owner_ops->closing(d->owner);
   if (checkpoint) {
-    db_sync_names(d);
+    if (d->wal_bytes) db_sync_names(d); // The checkpoint of an empty WAL does not write to the file.
   } else {
     sqlite3_db_config(d->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
   }
@@ -335,6 +335,7 @@ void db_check_state(const struct db *d) {
 
 void db_read(struct db *d) {
   if (d->txn != DB_IDLE) return;
+  if (d->rests) d->wake(d->store, d);
   db_run(d, d->begin);
   d->txn = DB_READ;
 }
@@ -342,6 +343,7 @@ void db_read(struct db *d) {
 void db_write(struct db *d) {
   d->prepared = false;
   if (d->txn == DB_WRITE) return;
+  if (d->rests) d->wake(d->store, d);
   // If another process, such as the sqlite3 shell, has changed the file since a read transaction began, SQLite does not
   // let that transaction write. Writing therefore begins in a new one.
   if (d->txn == DB_READ) db_run(d, d->commit);

@@ -126,9 +126,13 @@ struct db {
   const struct db_owner *owner_ops;
   void *owner;
   void (*stamp)(void *store, struct db *d); // called before each commit of a write; may be NULL
+  void (*wake)(void *store, struct db *d);  // called when a transaction begins while `rests` is set
   void *store;
-  struct db *next, *prev;   // the list of all databases of the store
-  struct db *newer, *older; // the open databases by last use, except the catalog and internal.sqlite
+  bool rests;                         // the tick has nothing to do for it, so it is not in the store's list `awake`
+  size_t rested_wal_bytes;            // wal_bytes when it began to rest
+  struct db *next_awake, *prev_awake; // that list
+  struct db *next, *prev;             // the list of all databases of the store
+  struct db *newer, *older;           // the open databases by last use, except the catalog and internal.sqlite
 };
 
 // Opens the database. With `create`, it creates the file and its meta table if necessary. On failure, it also sets

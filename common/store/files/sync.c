@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/base/clock.h"
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
@@ -14,13 +15,22 @@ bool db_has_transaction(const struct db *d) {
   return d->sql && d->txn != DB_IDLE && !d->entry;
 }
 
+// A commit can take a millisecond, and much longer if it has to sync the header of a new WAL. The files take turns, so
+// each is reached even if the first ones are due again at every call.
 void store_commit_due(struct store *s, int64_t now_ms) {
-  enum { NEW_FILES_AT_ONCE = 16 }; // creating a file blocks the event loop for up to a millisecond
-  size_t new_files = 0;
+  enum { FEW_FILES = 16, STEP_MS = 10 };
+  int64_t end_ms = clock_mono_ms() + STEP_MS;
+  size_t written = 0, new_files = 0;
+  struct db *d = s->next_due;
+  s->next_due = NULL;
   scans_save_all(s);
-  for (struct db *d = s->all; d; d = d->next) {
+  for (size_t left = s->n_awake; left; left--, d = d->next_awake) {
+    if (!d) d = s->awake;
     if (!db_has_transaction(d) || !db_due(d, now_ms)) continue;
-    if (!d->in_memory || ++new_files <= NEW_FILES_AT_ONCE) db_commit(d);
+    if (d->in_memory && ++new_files > FEW_FILES) continue; // creating a file takes much longer than a commit
+    bool writes = d->txn == DB_WRITE;
+    if (writes && !s->next_due && ++written > FEW_FILES && clock_mono_ms() >= end_ms) s->next_due = d;
+    if (!writes || !s->next_due) db_commit(d);
   }
   memory_pool_trim(&s->spare_dbs, now_ms);
 }
@@ -72,6 +82,25 @@ void sync_run(void *arg) {
   for (size_t i = 0; i < j->databases.n; i++) sync_database(j->databases.paths[i]);
   for (size_t i = 0; i < j->files.n; i++) file_sync(j->files.paths[i]);
   for (size_t i = 0; i < j->names.n; i++) file_sync_directory(j->names.paths[i]);
+}
+
+bool sync_in_pool(struct operation *op, const struct sync_job *j, struct error *err) {
+  enum { PATHS_AT_ONCE = 32 };
+  for (struct sync_job rest = *j; rest.databases.n || rest.files.n || rest.names.n;) {
+    struct sync_job part = {0};
+    struct path_list *from[] = {&rest.databases, &rest.files, &rest.names};
+    struct path_list *to[] = {&part.databases, &part.files, &part.names};
+    size_t room = PATHS_AT_ONCE;
+    for (size_t i = 0; i < sizeof from / sizeof *from; i++) {
+      *to[i] = (struct path_list){.paths = from[i]->paths, .n = BSON_MIN(room, from[i]->n)};
+      if (to[i]->n) from[i]->paths += to[i]->n;
+      from[i]->n -= to[i]->n;
+      room -= to[i]->n;
+    }
+    if (!op_check(op, err)) return false;
+    op_run_in_pool(op, sync_run, &part);
+  }
+  return true;
 }
 
 static void add_path(struct path_list *l, const char *path, const char *suffix) {

@@ -45,22 +45,18 @@ static void test_files_close_during_a_snapshot(void **state) {
   in_loop(read_during_snapshot, f->s);
 }
 
-// Marks the open or the closed files as lagging, and returns whether a write notices that.
-static bool notices_lag(struct store *s, bool of_open) {
-  for (struct db *d = s->all; d; d = d->next)
-    if ((d->sql != NULL) == of_open && d != &s->catalog && d != &s->internal) d->checkpoint = CHECKPOINT_THROTTLED;
-  bool noticed = store_why_wait(s, WORK_CATCHING_UP, 0) == WAIT_CHECKPOINT_LAGS;
-  for (struct db *d = s->all; d; d = d->next) d->checkpoint = CHECKPOINT_NONE;
-  return noticed;
-}
-
-static void test_a_write_visits_no_closed_file(void **state) {
+static void test_only_an_open_file_holds_up_writes(void **state) {
   struct fixture *f = *state;
-  f->s->max_open = 4;
+  struct store *s = f->s;
+  s->max_open = 4;
   create_collections(f);
-  assert_true(f->s->n_known > COLLECTIONS && f->s->n_open < COLLECTIONS);
-  assert_false(notices_lag(f->s, false));
-  assert_true(notices_lag(f->s, true));
+  for (struct db *d = s->all; d; d = d->next) {
+    s->checkpointed = d;
+    d->checkpoint = CHECKPOINT_THROTTLED;
+    assert_int_equal(store_why_wait(s, WORK_CATCHING_UP, 0), d->sql ? WAIT_CHECKPOINT_LAGS : WAIT_NONE);
+    d->checkpoint = CHECKPOINT_NONE;
+  }
+  s->checkpointed = NULL;
 }
 
 enum { FILES = 12, DOCUMENTS = 5 * FILES };
@@ -108,7 +104,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_low_descriptor_limit, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_files_close_during_a_snapshot, fixture_setup, fixture_teardown),
-      cmocka_unit_test_setup_teardown(test_a_write_visits_no_closed_file, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_only_an_open_file_holds_up_writes, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_ordered_scan_of_more_files_than_can_be_open, fixture_setup,
                                       fixture_teardown),
   };
