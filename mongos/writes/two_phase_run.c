@@ -23,10 +23,10 @@ struct run {
   int restarts;        // how often a newer attempt has ended the current one
   bool has_probed;     // the current attempt has begun on all shards of `p`
   struct contender contender;
-  bool has_lost;      // another write has been faster, or has made this one wait, since `p` was chosen
-  uint64_t missed;    // the hash of the filter of the last write that matched nothing
-  int same_misses;    // how often in a row that has happened
-  bool had_duplicate; // the previous round was an upsert that got DuplicateKey
+  bool has_lost;   // another write has been faster, or has made this one wait, since `p` was chosen
+  uint64_t missed; // the hash of the filter of the last write that matched nothing
+  int same_misses; // how often in a row that has happened
+  int duplicates;  // how many upserts in a row have got DuplicateKey
   bool done;
 };
 
@@ -108,10 +108,9 @@ static bool wants_majority(const struct request *r) {
   return true;
 }
 
-// Ends a write that has changed nothing itself. It waits for the write concern if a shard has said that this takes time.
-[[nodiscard]] static bool end_without_change(struct run *x, struct error *err) {
-  x->done = !(wants_majority(x->t->r) && operation_concern(x->op)->majority_waits) || probe(x, true, err);
-  return x->done;
+// Waits for the write concern of a write that has changed nothing itself, if a shard has said that this takes time.
+[[nodiscard]] static bool await_concern(struct run *x, struct error *err) {
+  return !(wants_majority(x->t->r) && operation_concern(x->op)->majority_waits) || probe(x, true, err);
 }
 
 // --- the write ---
@@ -128,16 +127,25 @@ static bool wants_majority(const struct request *r) {
   return true;
 }
 
-// DuplicateKey is final only if the next search finds nothing and the insert then fails again, because the document that
-// a competitor has inserted may have been deleted meanwhile. In a transaction, every error is final.
+// Returns how often an upsert is repeated after DuplicateKey although each search finds nothing. The competitor's document
+// may have been deleted before the search. That is the likely cause if the filter names only the violated key, and the
+// limit then serves only for a duplicate that no search sees, such as an orphan.
+static int repeats_after(const struct error *duplicate, const bson_t *filter) {
+  enum { FOR_WIDER_FILTER = 1, FOR_KEY = 10 };
+  bson_t key;
+  if (duplicate->extra == NULL || !doc_doc(duplicate->extra, "keyPattern", &key)) return FOR_WIDER_FILTER;
+  for (bson_iter_t it = doc_iter(filter); bson_iter_next(&it);)
+    if (!doc_has(&key, bson_iter_key(&it))) return FOR_WIDER_FILTER;
+  return FOR_KEY;
+}
+
 [[nodiscard]] static bool upsert(struct run *x, struct error *err) {
   struct upsert_document u;
   contender_leave(&x->contender);
   if (!x->t->form->upsert(x->t->ctx, &x->p, &u, err)) return false;
   if (send_write(x, u.target, u.filter, u.doc, err)) return true;
-  if (err->code != ERR_DuplicateKey || x->had_duplicate || x->t->r->transaction != NULL) return false;
-  x->had_duplicate = true;
-  return true;
+  return err->code == ERR_DuplicateKey && x->t->r->transaction == NULL &&
+         x->duplicates++ < repeats_after(err, x->t->filter.filter);
 }
 
 // Returns the value that decides the document's place in a sort by `path`. If the path meets an array, it is that array,
@@ -214,20 +222,22 @@ static uint64_t hash_of(const char *ns, const bson_t *doc) {
 [[nodiscard]] static bool run_round(struct run *x, struct error *err) {
   struct two_phase *t = x->t;
   if (!x->has_probed && t->r->has_txn_number) {
-    if (!probe(x, false, err)) return false;
-    if (t->reply != NULL) return end_without_change(x, err);
+    if (!probe(x, false, err) || (t->reply != NULL && !await_concern(x, err))) return false;
+    x->done = t->reply != NULL; // a rollback may have removed the record during the wait
+    if (x->done) return true;
     x->has_probed = true;
   }
   struct found_document d;
   if (!two_phase_find(t->r, &x->p, &t->filter, t->sort, &d, err)) return false;
   if (d.found) {
-    x->had_duplicate = false;
+    x->duplicates = 0;
     return write_found(x, &d, err);
   }
   if (t->upsert) return upsert(x, err);
   contender_leave(&x->contender);
-  return two_phase_update_check(x->op->arena, &t->filter, t->filter.options, t->form->update_field, err) &&
-         end_without_change(x, err);
+  x->done = two_phase_update_check(x->op->arena, &t->filter, t->filter.options, t->form->update_field, err) &&
+            await_concern(x, err);
+  return x->done;
 }
 
 // A write that has spent its time on competitors can meet any number of migrations. It therefore continues with the new
