@@ -1,11 +1,14 @@
 // Commands about collections: shardCollection, create, drop, renameCollection, collMod, listCollections,
 // moveCollection.
 #include <string.h>
+#include <utlist.h>
 
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/profiling/profiler.h"
 #include "common/service/requests/collection_uuid.h"
+#include "common/service/requests/known_fields.h"
 #include "common/service/requests/rejection.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
@@ -135,8 +138,28 @@
   return broadcast_run(&b, r->ns, reply, err);
 }
 
+// The collMod commands that this router is running with realisticFailures.
+static struct running_change {
+  const char *ns;
+  const bson_t *options;
+  struct running_change *prev, *next;
+} *running_changes;
+
+// MongoDB's primary shard runs one collMod of a collection at a time, and it rejects another one unless that is equal.
+// Without realisticFailures, the commands wait for each other instead.
 [[nodiscard]] static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
-  return hooks_of(r)->run_index_change(r, coll_mod, reply, err);
+  if (!realistic_failures || r->ns == NULL || r->conn == NULL)
+    return hooks_of(r)->run_index_change(r, coll_mod, reply, err);
+  struct running_change own = {.ns = r->ns, .options = known_fields_without_generic(r->op->arena, r->body)};
+  for (const struct running_change *other = running_changes; other != NULL; other = other->next) {
+    if (strcmp(other->ns, own.ns) == 0 && !doc_equal_bytes(other->options, own.options))
+      return error_set(err, ERR_ConflictingOperationInProgress,
+                       "Another collMod with different options is running for %s", r->ns);
+  }
+  DL_APPEND(running_changes, &own);
+  bool ok = hooks_of(r)->run_index_change(r, coll_mod, reply, err);
+  DL_DELETE(running_changes, &own);
+  return ok;
 }
 
 [[nodiscard]] static bool check_unsharded(struct broadcast *b, const struct placement *p, struct error *err) {

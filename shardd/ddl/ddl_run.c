@@ -182,21 +182,22 @@ static void run(struct operation *op, void *arg) {
   unref(j);
 }
 
-static const bson_t *wanted_of(struct arena *a, const bson_t *body) {
-  bson_t *out = arena_bson(a);
-  for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);)
-    if (!known_field_is_generic(bson_iter_key(&it))) doc_append_iter(out, NULL, &it);
-  return out;
+// Equal commands of different clients share a job. dropIndexes is the exception, because MongoDB lets only one of them
+// drop the index, and the others get IndexNotFound.
+static bool is_shared(const bson_t *body) {
+  bson_t command;
+  return !doc_doc(body, "command", &command) ||
+         !(doc_has(&command, "dropIndexes") || doc_has(&command, "deleteIndexes"));
 }
 
 static bool is_same(const struct job *j, const struct request *r, const bson_t *wanted) {
   uint8_t mine[16], its[16];
   if (done_key(r->body, mine) && done_key(j->body, its) && !memcmp(mine, its, sizeof mine)) return true;
-  return !j->closed && !strcmp(j->db, r->db) && doc_equal_bytes(j->wanted, wanted);
+  return !j->closed && !strcmp(j->db, r->db) && doc_equal_bytes(j->wanted, wanted) && is_shared(wanted);
 }
 
 static struct job *find_joinable(struct request *r) {
-  const bson_t *wanted = wanted_of(r->op->arena, r->body);
+  const bson_t *wanted = known_fields_without_generic(r->op->arena, r->body);
   struct job *j = shard_of(r)->ddl_jobs->first;
   while (j && (is_abandoned(j) || !is_same(j, r, wanted))) j = j->next;
   return j;
@@ -226,7 +227,7 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
                     .command = r->command,
                     .db = arena_strdup(a, r->db),
                     .body = body,
-                    .wanted = wanted_of(a, body),
+                    .wanted = known_fields_without_generic(a, body),
                     .scope = ddl_scope_copy(a, scope),
                     .fn = fn,
                     .needs_waiter = scope.ns != NULL,

@@ -281,3 +281,10 @@ bool known_fields_check(const struct command_definition *k, const struct request
   if (k->statements && !check_statements(k, r, err)) return false;
   return strcmp(k->name, "explain") != 0 || check_explained(r, err);
 }
+
+const bson_t *known_fields_without_generic(struct arena *a, const bson_t *body) {
+  bson_t *out = arena_bson(a);
+  for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);)
+    if (!known_field_is_generic(bson_iter_key(&it))) doc_append_iter(out, NULL, &it);
+  return out;
+}

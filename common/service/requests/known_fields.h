@@ -7,6 +7,8 @@
 #include "common/service/requests/command.h"
 
 bool known_field_is_generic(const char *field); // Returns true if any command may carry the field.
+// Returns a copy of a command without those fields.
+const bson_t *known_fields_without_generic(struct arena *a, const bson_t *body);
 
 // Checks the body, and each statement of a command such as update or delete. Fails with IDLUnknownField for an unknown
 // field, TypeMismatch for a wrong type, and IDLFailedToParse for a missing field. The handler checks that the list of

@@ -78,6 +78,13 @@ test('createIndexes creates a collection again that was dropped meanwhile', asyn
   await Promise.all([inWorkers(4, 15, () => c.drop()), inWorkers(4, 15, () => c.createIndex({ at: 1 }))]);
 });
 
+test('only one of several clients drops an index', async () => {
+  const c = await createQueue('indexed', 4);
+  await c.createIndex({ at: 1 });
+  const codes = await Promise.all(range(6).map(() => c.dropIndex('at_1').then(() => 0, error => error.code)));
+  assert.deepEqual(codes.sort(), [0, 27, 27, 27, 27, 27]);
+});
+
 test('claims outlast any number of migrations', longOnly(), async () => {
   const c = await createQueue('migrating', 1200);
   let claiming = true;

@@ -120,6 +120,17 @@ test('maxTransactionLockRequestTimeoutMillis lets a transaction wait behind a ch
   await session.commitTransaction();
 });
 
+test('a router rejects a collMod while a different one is running', async () => {
+  const c = await router.db('twice').createCollection('c'), reader = await beginWithRead(router, c);
+  const change = validationLevel => c.db.command({ collMod: 'c', validationLevel }), first = change('off');
+  await untilChangeWaits(router, c);
+  const equal = change('off');
+  await fails(change('moderate'), 117);
+  await reader.commitTransaction();
+  await Promise.all([first, equal]);
+  await change('moderate');
+});
+
 test('a migration does not wait for a reader', async () => {
   const admin = router.db('admin'), c = router.db('moved').collection('c');
   await admin.command({ enableSharding: 'moved', primaryShard: 'sh1' });
