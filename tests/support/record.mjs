@@ -15,6 +15,7 @@ const RECORDERS = {
   'router-writes': ['tools/testing/router-writes.mjs'],
   'plan-evidence': ['tools/plan/record-evidence.mjs'],
   'catalog-conflicts': ['recorded/catalog-conflicts/record.mjs'],
+  'contention': ['recorded/contention/record.mjs'],
   'shard-errors': ['recorded/shard-errors/record.mjs'],
   'stale-transactions': ['recorded/stale-transactions/record.mjs'],
   'set-client': ['recorded/set-client/record.mjs'],
