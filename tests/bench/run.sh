@@ -5,11 +5,11 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 bin=${BIN:-build}
 read -ra chosen <<<"${ROWS:-}"
-rows=() pause_rows=()
+rows=() pause_rows=() queue=false
 for row in "${chosen[@]}"; do
-  if [[ $row == pause* ]]; then pause_rows+=("$row"); else rows+=("$row"); fi
+  if [[ $row == pause* ]]; then pause_rows+=("$row"); elif [[ $row == queue ]]; then queue=true; else rows+=("$row"); fi
 done
-((${#chosen[@]})) || pause_rows=(pauses)
+((${#chosen[@]})) || pause_rows=(pauses) queue=true
 read -ra others <<<"${AGAINST:-}"
 
 folder=$(mktemp -d)
@@ -77,4 +77,13 @@ if ((${#pause_rows[@]})); then
   echo
   ((${#others[@]} == 0)) || echo "The columns are in this order: ${others[*]} $bin"
   "$node" tests/bench/latency.mjs "$(IFS=,; echo "${ports[*]}")" "${pause_rows[@]}"
+fi
+
+if $queue; then
+  stop_all
+  for daemons in "${others[@]}" "$bin"; do
+    echo
+    ((${#others[@]} == 0)) || echo "$daemons:"
+    BIN=$daemons "$(tests/node.sh)" tests/bench/queue.mjs
+  done
 fi
