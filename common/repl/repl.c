@@ -340,6 +340,20 @@ static void repl_free(struct repl *r) {
   free(r);
 }
 
+// Without a snapshot in the log, the next start needs a primary to replay it. Syncing thousands of files could outlast
+// Docker's grace period, so this function gives up after a while and returns false.
+static bool sync_files_in_time(struct operation *op, struct repl *r) {
+  enum { SYNC_MS = 2000 };
+  if (!store_has_many_unsynced(r->store)) return true;
+  int64_t deadline_ms = op->deadline_ms;
+  int32_t code = op->deadline_code;
+  op_deadline_in(op, SYNC_MS, ERR_ExceededTimeLimit);
+  bool synced = store_snapshot(op, r->store) != 0;
+  op->deadline_ms = deadline_ms;
+  op->deadline_code = code;
+  return synced;
+}
+
 void repl_stop(struct operation *op, struct repl *r) {
   r->proposals.term = 0; // Accept no new proposals.
   r->proposals.refusal = ERR_ShutdownInProgress;
@@ -349,8 +363,7 @@ void repl_stop(struct operation *op, struct repl *r) {
   event_signal(&r->progressed);
   (void)uv_timer_stop(&r->timer);
   repl_end_jobs(op, r);
-  // Many files are left to store_close(), which has a time limit.
-  if (r->consensus && !r->apply.replay_target && !store_has_many_unsynced(r->store)) (void)pacing_snapshot(op, r);
+  if (r->consensus && !r->apply.replay_target && sync_files_in_time(op, r)) (void)pacing_snapshot(op, r);
   proposals_lose(&r->proposals, ERR_ShutdownInProgress);
   overlay_stop(op, r);
   store_watch_log(r->store, NULL, NULL);
