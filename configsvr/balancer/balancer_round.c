@@ -176,7 +176,7 @@ bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *i
   bool ok = run_round(r, err);
   term->selecting = false;
   term->n_batch = 0;
-  if (r->chosen.timed_out) term->turn++; // the next round begins with other collections
+  if (r->chosen.timed_out || !ok) term->turn++; // the next round begins with other collections
   op->deadline_ms = OPERATION_NO_DEADLINE;
   bool rechecks = r->blocks.rows.n || r->obstacles.rows.n || drains_shard(r);
   *interval_ms = rechecks ? BSON_MIN(r->view.interval_ms, RECHECK_MS) : r->view.interval_ms;
