@@ -50,6 +50,22 @@ static void append_key_projection(bson_t *body, const struct shard_key *k, bool 
   bson_append_document_end(body, projection);
 }
 
+// The filter of an update also sees the statement's constants, and a constant hides a variable with the same name.
+static void append_variables(struct arena *a, const struct filter_spec *f, bson_t *body) {
+  bson_t given, constants = BSON_INITIALIZER, *let = arena_bson(a);
+  bool has_constants = f->options != NULL && doc_doc(f->options, "c", &constants) &&
+                       memmem(bson_get_data(f->filter), f->filter->len, "$expr", sizeof "$expr") != NULL;
+  if (f->command != NULL && doc_doc(f->command, "let", &given)) {
+    for (bson_iter_t it = doc_iter(&given); bson_iter_next(&it);)
+      if (!has_constants || !doc_has(&constants, bson_iter_key(&it))) doc_append_iter(let, NULL, &it);
+  }
+  if (has_constants) {
+    for (bson_iter_t it = doc_iter(&constants); bson_iter_next(&it);)
+      BSON_APPEND_DOCUMENT(let, bson_iter_key(&it), doc_of_value(a, "$literal", bson_iter_value(&it)));
+  }
+  if (!bson_empty(let)) BSON_APPEND_DOCUMENT(body, "let", let);
+}
+
 const bson_t *two_phase_find_command(struct arena *a, const struct placement *p, const struct filter_spec *f,
                                      const bson_t *sort) {
   bson_t *body = arena_bson(a), part;
@@ -64,7 +80,7 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
   bson_append_bool(body, "singleBatch", -1, true);
   if (f->options != NULL && doc_doc(f->options, "collation", &part)) bson_append_document(body, "collation", -1, &part);
   if (f->options != NULL && doc_get(f->options, "hint", &hint)) doc_append_iter(body, NULL, &hint);
-  if (f->command != NULL && doc_doc(f->command, "let", &part)) bson_append_document(body, "let", -1, &part);
+  append_variables(a, f, body);
   if (f->command != NULL) collection_uuid_copy(f->command, body);
   return body;
 }
