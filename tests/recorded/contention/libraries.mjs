@@ -112,7 +112,7 @@ export const libraries = {
     ...uniqueTenant, rounds: 4, together: true, call: ({ c, r }) => c.findOneAndUpdate({ tenant: r }, increment, upsert), holds: eachIsCounted,
   },
   'rate limit: a window unless it has expired': { // like rate-limiter-flexible, whose filter is wider than the unique key
-    ...uniqueTenant, rounds: 20, together: true, holds: eachIsCounted,
+    ...uniqueTenant, rounds: 20, together: true, must: [11000], holds: eachIsCounted,
     call: ({ c, r }) => c.findOneAndUpdate({ tenant: r, $or: [{ at: { $gt: NOW } }, { at: null }] }, { ...increment, $setOnInsert: { at: NOW + 1 } }, upsert),
   },
   'rate limit: a token bucket in a pipeline': {

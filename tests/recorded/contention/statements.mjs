@@ -22,7 +22,7 @@ export const statements = {
   'count by a name': { fill: jobs(1), call: ({ c }) => c.updateOne({ state: 'ready' }, increment), holds: eachIsCounted },
   'next sequence number': { fill: jobs(1), call: ({ c }) => c.findOneAndUpdate({ _id: 0 }, increment), holds: ({ results }) => distinct(results.map(doc => doc.n)) },
   'upsert by _id': { rounds: 4, together: true, call: ({ c, r }) => c.updateOne({ _id: r }, increment, { upsert: true }), holds: eachIsCounted },
-  'upsert by _id and tenant': { rounds: 10, together: true, call: ({ c, r }) => c.updateOne({ _id: r, tenant: r }, increment, { upsert: true }), holds: eachIsCounted },
+  'upsert by _id and tenant': { rounds: 10, together: true, must: [11000], call: ({ c, r }) => c.updateOne({ _id: r, tenant: r }, increment, { upsert: true }), holds: eachIsCounted },
   'optimistic version': {
     fill: jobs(1),
     async call({ c }) {
