@@ -227,6 +227,7 @@ static void on_closed(uv_handle_t *handle) {
 
 static void close_socket(struct connection *c) {
   if (c->closing) return;
+  if (c->op && !c->gone) c->gone_us = clock_mono_us();
   c->closing = c->gone = true;
   event_signal(&c->resumed);
   if (c->control || c->postpones_cuts) cut_set_exempt(c->server->loop, &c->tcp, false);
@@ -285,6 +286,7 @@ static void forget_departure(struct connection *c) {
 static void lost(struct connection *c) {
   if (c->gone) return;
   c->gone = true;
+  if (c->op) c->gone_us = clock_mono_us();
   if (c->reading) (void)uv_read_stop((uv_stream_t *)&c->tcp);
   c->reading = false;
   event_signal(&c->resumed);

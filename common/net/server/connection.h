@@ -68,6 +68,7 @@ struct connection {
   bool ending;  // close once the output has been sent
   bool closing; // the socket is being closed
   bool closed;
+  int64_t gone_us; // the clock_mono_us() time at which `gone` was set, if a request was running
 
   enum compressor compressor;
   char *advertised_host; // advertised.h; NULL until it is needed

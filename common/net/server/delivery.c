@@ -2,8 +2,10 @@
 #include "common/net/server/delivery.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "common/base/clock.h"
 #include "common/net/server/connection.h"
 
 bool delivery_is_abandoned(const struct connection *c) {
@@ -13,6 +15,19 @@ bool delivery_is_abandoned(const struct connection *c) {
   if (c->gone || uv_fileno((const uv_handle_t *)&c->tcp, &fd) != 0) return true;
   ssize_t n = recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   return n == 0 || (n < 0 && errno == ECONNRESET);
+}
+
+struct departure delivery_departure(const struct connection *c) {
+  if (!delivery_is_abandoned(c)) return (struct departure){};
+  int64_t now_us = clock_mono_us(), at_us = c->gone_us ? c->gone_us : now_us;
+  struct tcp_info info;
+  socklen_t size = sizeof info;
+  uv_os_fd_t fd;
+  // The client's last acknowledgment is the one that came with its FIN.
+  if (!uv_fileno((const uv_handle_t *)&c->tcp, &fd) && !getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) &&
+      info.tcpi_state == TCP_CLOSE_WAIT)
+    at_us = BSON_MIN(at_us, now_us - (int64_t)info.tcpi_last_ack_recv * 1000);
+  return (struct departure){at_us, c->closing};
 }
 
 struct delivery delivery_of(const struct connection *c) {

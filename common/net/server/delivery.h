@@ -8,6 +8,15 @@
 // a system call, because a request that never yields finishes before the event loop reads the end of the connection.
 bool delivery_is_abandoned(const struct connection *c);
 
+// The end of a connection whose client was waiting for the reply to the running request.
+struct departure {
+  int64_t at_us; // in clock_mono_us() time, or 0 if the client still waits
+  bool by_server;
+};
+
+// Makes system calls, because only the kernel knows when a client has left a process that was paused.
+struct departure delivery_departure(const struct connection *c);
+
 // Identifies a reply. A zeroed value identifies none.
 struct delivery {
   uint64_t connection;

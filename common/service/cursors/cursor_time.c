@@ -16,9 +16,13 @@ void cursor_time_resume(struct cursor_time *t, struct operation *op) {
   if (t->limited) op_deadline_in(op, t->left_ms, ERR_MaxTimeMSExpired);
 }
 
-int64_t cursor_awaits_until(const struct request *r) {
+int64_t cursor_await_ms(const struct request *r) {
   enum { USUAL_MS = 1000 };
-  return loop_now_ms(r->op->loop) + (r->max_time_ms ? r->max_time_ms : USUAL_MS);
+  return r->max_time_ms ? r->max_time_ms : USUAL_MS;
+}
+
+int64_t cursor_awaits_until(const struct request *r) {
+  return loop_now_ms(r->op->loop) + cursor_await_ms(r);
 }
 
 bool cursor_refuse_time(struct error *err) {

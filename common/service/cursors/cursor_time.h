@@ -15,9 +15,9 @@ struct cursor_time {
 void cursor_time_begin(struct cursor_time *t, const struct request *r);
 // Sets the error for maxTimeMS in a getMore of a cursor without awaitData, and returns false.
 [[nodiscard]] bool cursor_refuse_time(struct error *err);
-// Returns the loop time until which a getMore of an awaitData cursor waits for data. The wait lasts for the request's
-// maxTimeMS, or else for one second.
-int64_t cursor_awaits_until(const struct request *r);
+// Returns how long a getMore of an awaitData cursor waits for data, which is its maxTimeMS, or else one second.
+int64_t cursor_await_ms(const struct request *r);
+int64_t cursor_awaits_until(const struct request *r); // Returns the loop time at which a wait that begins now ends.
 void cursor_time_rest(struct cursor_time *t, const struct loop *l);
 // Restarts the clock for a getMore, which fails with MaxTimeMSExpired when the cursor's remaining time is used up.
 void cursor_time_resume(struct cursor_time *t, struct operation *op);

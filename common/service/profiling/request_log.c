@@ -24,21 +24,29 @@ enum { RECORD_BYTES = 4000, APPLICATION_BYTES = 128, MIN_SPLITS = 2 };
 static const struct ring_rules rules = {.records = 1024, .kept = 20, .repeat_ms = 10000, .has_bursts = true};
 static struct record_ring ring = {.rules = &rules};
 static int64_t started_ms;
+static request_observer *observer;
 
 void request_log_start(void) {
   started_ms = clock_wall_ms();
 }
 
+int64_t request_log_uptime_ms(void) {
+  return clock_wall_ms() - started_ms;
+}
+
+void request_log_observe(request_observer *fn) {
+  observer = fn;
+}
+
 // --- which requests count ---
 
 // The live view's writer has no connection, but it is marked as a client.
-static bool is_from_application(const struct request *r) {
+bool request_is_from_application(const struct request *r) {
   if (!strncmp(r->command->name, "shardlet", strlen("shardlet")) || r->command->flags & CMD_INTERNAL) return false;
   return r->conn ? connection_is_from_application(r->conn) : operation_serves_client(r->op);
 }
 
-// The writers of the live view and of `shardlet watch` meet faults as applications do, but they are not the user's.
-static bool is_from_own_client(const struct request *r) {
+bool request_is_from_own_client(const struct request *r) {
   bson_t client, driver;
   return !r->conn || (client_metadata(r, &client) && doc_doc(&client, "driver", &driver) &&
                       !strcmp(doc_str(&driver, "name", ""), APPLICATION_DRIVER));
@@ -152,9 +160,9 @@ static void append_outcome(const struct account *a, bson_t *to) {
 static uint64_t begin_record(const struct account *a, bson_t *to) {
   const struct request *r = a->request;
   int64_t affected = a->reply && a->verdict != VERDICT_NONE ? reply_affected_documents(a->reply) : -1;
-  if (!is_from_application(r))
+  if (!request_is_from_application(r))
     BSON_APPEND_BOOL(to, "tool", true);
-  else if (is_from_own_client(r))
+  else if (request_is_from_own_client(r))
     BSON_APPEND_BOOL(to, "own", true);
   if (a->application) doc_append_text(to, "app", a->application, APPLICATION_BYTES);
   doc_append_text(to, "command", r->command->name, APPLICATION_BYTES);
@@ -214,7 +222,7 @@ void request_log_begin_rejected(struct request *r, const struct command *known) 
 
 static void keep_record(struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
   const struct request *r = t->request;
-  if (!is_from_application(r) && !has_stale_call(&t->done)) return;
+  if (!request_is_from_application(r) && !has_stale_call(&t->done)) return;
   struct account a;
   account_for(&a, t, now_us, reply, code);
   bool is_closing = a.client_left || code == ERR_CursorNotFound;
@@ -233,6 +241,7 @@ void request_log_end(struct request *r, const bson_t *reply) {
   int32_t code = reply_first_error(reply);
   bool slow = now_us - t->start_us >= TRACE_SLOW_US && !awaits_data(r);
   bool troubled = code || slow || t->remarkable || asks_for_record(r);
+  if (observer) observer(t, reply, code, now_us);
   if (!t->notices.connection) {
     if (troubled) keep_record(t, now_us, reply, code);
   } else if (troubled || t->uncommitted) {
@@ -250,7 +259,7 @@ struct running_story {
 };
 
 static bool account_for_running(struct account *a, struct trace *t, int64_t now_us) {
-  if (t->is_job || now_us - t->start_us < TRACE_SLOW_US || !is_from_application(t->request)) return false;
+  if (t->is_job || now_us - t->start_us < TRACE_SLOW_US || !request_is_from_application(t->request)) return false;
   account_for(a, t, now_us, NULL, 0);
   return !awaits_data(a->request) || has_remarkable_wait(&a->steps);
 }

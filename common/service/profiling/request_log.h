@@ -16,6 +16,7 @@
 
 // Notes the start of the process.
 void request_log_start(void);
+int64_t request_log_uptime_ms(void);
 // Begins the trace of a request in r->trace, once its command is known. Does nothing for a handshake or a login,
 // because a monitor's hello never ends.
 void request_log_begin(struct request *r);
@@ -23,6 +24,16 @@ void request_log_begin(struct request *r);
 void request_log_begin_rejected(struct request *r, const struct command *known);
 // Ends that trace if it has begun. Sends the last notice to a daemon, or keeps the record of a troubled request.
 void request_log_end(struct request *r, const bson_t *reply);
+
+// Sets the hook through which a tool sees the end of each traced request. NULL removes it. The hook must not yield. `code` is
+// the reply's reply_first_error(), and `now_us` is the time of clock_mono_us().
+typedef void request_observer(const struct trace *t, const bson_t *reply, int32_t code, int64_t now_us);
+void request_log_observe(request_observer *fn);
+
+// Returns false for the commands of daemons and of the tools, apart from the tools' writers.
+bool request_is_from_application(const struct request *r);
+// Returns true for the writers of the live view and of `shardlet watch`, which meet faults as applications do, but are not the user's.
+bool request_is_from_own_client(const struct request *r);
 
 // Answers {run, after} as record_ring_reply() does, and appends {since, now, evicted, running, unlisted?}. `since` and `now` are wall
 // times in milliseconds, and `running` lists the requests that are troubled already. TroubledRequest in

@@ -1,6 +1,7 @@
 #include "common/tools/observer/member_command.h"
 
 #include "common/net/remote/realistic.h"
+#include "common/tools/calls/attempt_log.h"
 #include "common/tools/control/launcher_client.h"
 #include "common/tools/observer/launcher_feed.h"
 
@@ -12,8 +13,15 @@
   return op_check(r->op, err);
 }
 
+[[nodiscard]] static bool run_attempts(struct request *r, bson_t *reply, struct error *err) {
+  attempt_log_reply(r->op->loop, r->body, reply);
+  return true;
+}
+
 const struct command observed_member_commands[] = {
     {"_shardletEnvironment", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_environment,
      "Reports the states of the daemons of this member's launcher."},
+    {"_shardletAttempts", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_attempts,
+     "Returns the applications' latest commands to shardlet watch."},
     {0},
 };

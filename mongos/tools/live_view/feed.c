@@ -6,6 +6,7 @@
 #include "common/net/remote/replica_set_history.h"
 #include "common/net/security/security.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/tools/calls/attempt_log.h"
 #include "common/tools/observer/request_list.h"
 #include "mongos/tools/live_view/daemons.h"
 #include "mongos/tools/live_view/internal.h"
@@ -17,7 +18,7 @@ enum { MAX_REPLY_BYTES = 4 * 1024 * 1024 };
 static const char *const state_types[] = {"member",   "roster",   "router_states", "launcher", "hold",
                                           "observer", "problems", "claims",        NULL};
 static const char *const incident_types[] = {"change",         "stale",   "chaos",  "history",
-                                             "router_history", "process", "faults", NULL};
+                                             "router_history", "process", "faults", "command", NULL};
 
 static bool is_one_of(const char *type, const char *const *types) {
   while (*types && strcmp(type, *types) != 0) types++;
@@ -110,6 +111,27 @@ static uint64_t add_events(struct buf *lines, const struct journal *j, uint64_t 
   return true;
 }
 
+// {_shardletAttempts: 1, of: ID, log, next, names} reads the log of attempt_log.h, and names its `router`. If `of` is another
+// router, the command is passed on to it.
+[[nodiscard]] static bool run_attempts(struct request *r, bson_t *reply, struct error *err) {
+  struct router *rt = router_of(r);
+  const char *id = doc_str(r->body, "of", rt->host_port);
+  if (!strcmp(id, rt->host_port)) {
+    attempt_log_reply(r->op->loop, r->body, reply);
+    return BSON_APPEND_UTF8(reply, "router", id);
+  }
+  if (!check_access(rt->view, r, err) || !observes(rt->view, id, true, err)) return false;
+  bson_t *body = doc_of_int32(r->op->arena, "_shardletAttempts", 1);
+  for (const char *const *field = (const char *const[]){"log", "next", "names", NULL}; *field; field++)
+    doc_append_field(body, NULL, r->body, *field);
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REQUEST_LIST_REPLY_MS};
+  const bson_t *answer;
+  r->waited = true;
+  if (!control_call(r->op, id, true, &command, &answer, err)) return false;
+  bson_copy_to_excluding_noinit(answer, reply, "ok", "$clusterTime", "operationTime", NULL);
+  return true;
+}
+
 // Passes the command on to `member`, which `watch` may be unable to reach. See rolled_back_ids.h in common/node.
 [[nodiscard]] static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
   enum { REPLY_MS = 5000 };
@@ -132,6 +154,8 @@ const struct command router_view_commands[] = {
      "Describes this router to the live view of another router."},
     {"_shardletRequestsOf", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_requests_of,
      "Fetches another router's records of requests for shardlet requests."},
+    {"_shardletAttempts", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_attempts,
+     "Returns the applications' latest commands to shardlet watch."},
     {"_shardletRolledBack", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_rolled_back,
      "Searches a member's rollback files for the writes of shardlet watch."},
     {NULL, NULL, 0, NULL, NULL},

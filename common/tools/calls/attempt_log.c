@@ -1,0 +1,128 @@
+#include "common/tools/calls/attempt_log.h"
+
+#include <stdlib.h>
+
+#include "common/base/clock.h"
+#include "common/base/map.h"
+#include "common/bson/doc_array.h"
+#include "common/net/loop/trace_notices.h"
+#include "common/net/server/client_cuts.h"
+#include "common/net/server/cut.h"
+#include "common/service/profiling/client.h"
+#include "common/service/profiling/request_log.h"
+#include "common/tools/calls/describe_attempt.h"
+
+enum {
+  CAPACITY = 1 << 17,
+  REPLY_ATTEMPTS = 1 << 14,
+  CACHED_CONNECTIONS = 1 << 12,
+  UNREAD_US = 10000000,
+  GRACE_US = 5000000,
+  OWN_CLIENT = -1,
+};
+
+static struct attempt_log {
+  struct call_attempt ring[CAPACITY];
+  int64_t id, next;
+  int64_t expires_us;
+  bool is_in_grace;
+  struct map *by_name; // each value points into `names`
+  char names[ATTEMPT_FURTHER_APPLICATIONS][MAX_APPLICATION_BYTES + 1];
+  // Reading the name from the handshake would cost more than all the rest.
+  struct cached_connection {
+    uint64_t id;
+    int application;
+  } connections[CACHED_CONNECTIONS];
+} *current; // NULL while nobody watches
+
+static int find_application(const struct request *r) {
+  if (request_is_from_own_client(r)) return OWN_CLIENT;
+  const char *name = client_application(r);
+  if (!name) name = "";
+  size_t len = utf8_prefix_length(name, MAX_APPLICATION_BYTES), n = map_count(current->by_name);
+  typeof(&current->names[0]) known = map_get(current->by_name, name, len);
+  if (known) return (int)(known - current->names);
+  if (n == ATTEMPT_FURTHER_APPLICATIONS) return ATTEMPT_FURTHER_APPLICATIONS;
+  (void)map_put(current->by_name, name, len, memcpy(current->names[n], name, len));
+  return (int)n;
+}
+
+static bool describe(const struct trace *t, const bson_t *reply, int32_t code, int64_t now_us, struct call_attempt *a) {
+  const struct request *r = t->request;
+  if (!r->conn || !request_is_from_application(r)) return false;
+  uint64_t id = connection_id(r->conn);
+  struct cached_connection *c = &current->connections[id % CACHED_CONNECTIONS];
+  if (c->id != id) *c = (struct cached_connection){id, find_application(r)};
+  if (c->application == OWN_CLIENT || !describe_attempt(t, reply, code, now_us, a)) return false;
+  a->application = (uint8_t)c->application;
+  return true;
+}
+
+// The process may have been paused, so the watcher gets some more time after the expiry has been noticed.
+static void expire(int64_t now_us) {
+  if (current->is_in_grace) {
+    request_log_observe(NULL);
+    map_free(current->by_name, NULL);
+    free(current);
+    current = NULL;
+    return;
+  }
+  current->is_in_grace = true;
+  current->expires_us = now_us + GRACE_US;
+}
+
+static void add_attempt(const struct trace *t, const bson_t *reply, int32_t code, int64_t now_us) {
+  current->next += describe(t, reply, code, now_us, &current->ring[current->next % CAPACITY]);
+  if (now_us > current->expires_us) expire(now_us);
+}
+
+static void start(void) {
+  current = object_new(sizeof *current);
+  current->id = (int64_t)(random_u64() >> 1) | 1;
+  current->by_name = map_new();
+  request_log_observe(add_attempt);
+}
+
+static void append_attempts(bson_t *reply, const char *field, const void *attempts, size_t bytes) {
+  BSON_APPEND_BINARY(reply, field, BSON_SUBTYPE_BINARY, bytes ? attempts : "", (uint32_t)bytes);
+}
+
+static void append_running(struct loop *l, int64_t now_us, bson_t *reply) {
+  __attribute__((cleanup(buf_cleanup))) struct buf list = {};
+  struct call_attempt a;
+  for (const struct trace *t = traces_running(l); t && list.len < CAPACITY * sizeof a; t = t->notices.next)
+    if (!t->is_job && describe(t, NULL, 0, now_us, &a)) buf_add(&list, &a, sizeof a);
+  append_attempts(reply, "running", list.data, list.len);
+}
+
+static void append_applications(struct loop *l, int64_t known, bson_t *reply) {
+  bool is_cut = cut_is_active(l) || client_cuts_mode("") != CLIENTS_CONNECTED;
+  struct bson_array names = BSON_ARRAY_BEGIN(reply, "applications");
+  for (int64_t i = 0; i < (int64_t)map_count(current->by_name); i++) {
+    if (i >= known) bson_array_add_str(&names, current->names[i]);
+    is_cut |= client_cuts_mode(current->names[i]) != CLIENTS_CONNECTED;
+  }
+  bson_array_end(reply, &names);
+  if (is_cut) BSON_APPEND_BOOL(reply, "cut", true);
+}
+
+void attempt_log_reply(struct loop *l, const bson_t *request, bson_t *reply) {
+  int64_t now_us = clock_mono_us();
+  if (!current) start();
+  current->expires_us = now_us + UNREAD_US;
+  current->is_in_grace = false;
+  bool continues = doc_i64(request, "log", 0) == current->id;
+  int64_t wanted = continues ? BSON_MIN(BSON_MAX(doc_i64(request, "next", 0), 0), current->next) : current->next;
+  // A command that gets no entry may still have overwritten the oldest one.
+  int64_t first = BSON_MAX(wanted, current->next - CAPACITY + 1);
+  int64_t n = BSON_MIN(current->next - first, BSON_MIN(REPLY_ATTEMPTS, CAPACITY - first % CAPACITY));
+  BCON_APPEND(reply, "format", BCON_INT32(ATTEMPT_FORMAT), "log", BCON_INT64(current->id), "nowUs", BCON_INT64(now_us),
+              "uptimeMs", BCON_INT64(request_log_uptime_ms()), "next", BCON_INT64(first + n));
+  append_attempts(reply, "ended", &current->ring[first % CAPACITY], (size_t)n * sizeof *current->ring);
+  if (first > wanted) BSON_APPEND_INT64(reply, "overwritten", first - wanted);
+  if (first + n < current->next)
+    BSON_APPEND_BOOL(reply, "more", true);
+  else
+    append_running(l, now_us, reply);
+  append_applications(l, continues ? doc_i64(request, "names", 0) : 0, reply);
+}
