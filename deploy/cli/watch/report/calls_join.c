@@ -1,0 +1,279 @@
+#include "deploy/cli/watch/report/calls_join.h"
+
+#include <string.h>
+#include <utlist.h>
+
+#include "common/base/arena_map.h"
+#include "common/net/loop/trace.h"
+
+enum {
+  MAX_SESSIONS = 1 << 15,
+  MAX_BROKEN_STREAMS = 1024,
+  RETRY_US = 120000000,   // the time limit of withTransaction(), which also exceeds that of server selection
+  AT_ONCE_US = 1000000,   // the time for a resumption that needs no search for a server
+  LATE_TIMER_US = 250000, // a timer of a busy client or daemon can be this late
+  NO_REPLY = ATTEMPT_LEFT | ATTEMPT_DROPPED | ATTEMPT_RUNNING | ATTEMPT_LOST,
+  NETWORK_ERROR = ATTEMPT_LEFT | ATTEMPT_DROPPED | ATTEMPT_LOST,
+};
+
+// A call that a further attempt may continue. Even a success stays open, because its reply may not have arrived.
+struct open_call {
+  struct joined_call call;
+  struct call_attempt first; // the latest attempt, or the first statement of the latest transaction
+  struct call_attempt last;  // the attempt that decides the outcome
+  bool is_applied, is_aborted;
+};
+
+struct session {
+  uint64_t key;
+  struct open_call open;
+  bool has_call, has_stream;
+  struct session *prev, *next;
+};
+
+struct call_joiner {
+  struct arena *arena;
+  call_receiver *receive;
+  void *ctx;
+  struct map *by_key;
+  struct session *sessions; // the least recently used one first
+  struct open_call broken[MAX_BROKEN_STREAMS];
+  size_t n_broken;
+};
+
+struct call_joiner *call_joiner_new(struct arena *a, call_receiver *receive, void *ctx) {
+  struct call_joiner *j = arena_zalloc(a, sizeof *j);
+  j->arena = a;
+  j->receive = receive;
+  j->ctx = ctx;
+  j->by_key = map_in_arena(a);
+  return j;
+}
+
+// --- attempts ---
+
+bool attempt_has_failed(const struct call_attempt *a) {
+  return a->code || a->flags & NO_REPLY;
+}
+
+static int64_t duration_us(const struct call_attempt *a) {
+  return a->end_us - a->start_us;
+}
+
+// A busy daemon always has some short commands running. If it ends before the next fetch, it has most likely answered them.
+static bool is_barely_seen(const struct call_attempt *a) {
+  return (a->flags & NETWORK_ERROR) == ATTEMPT_LOST && duration_us(a) < TRACE_SLOW_US;
+}
+
+// With timeoutMS, a driver sends the remaining time as maxTimeMS, and it gives up for good when that has passed.
+static bool has_used_up_its_time(const struct call_attempt *a) {
+  return a->flags & ATTEMPT_LEFT && a->max_time_ms && llabs(duration_us(a) - a->max_time_ms * 1000L) < LATE_TIMER_US;
+}
+
+static bool met_network_error(const struct call_attempt *a) {
+  return a->flags & NETWORK_ERROR && !has_used_up_its_time(a);
+}
+
+// --- calls ---
+
+static enum call_kind kind_of(const struct call_attempt *a) {
+  if (a->flags & ATTEMPT_OF_STREAM) return CALL_EVENTS;
+  if (a->kind == ATTEMPT_READ || a->kind == ATTEMPT_GET_MORE) return CALL_READS;
+  return a->kind == ATTEMPT_WRITE || a->kind == ATTEMPT_COMMIT ? CALL_WRITES : CALL_ANY;
+}
+
+static void extend(struct open_call *c, const struct call_attempt *a) {
+  c->call.end_us = BSON_MAX(a->end_us, c->call.start_us);
+  bool is_troubled = attempt_has_failed(a) || duration_us(a) >= TRACE_SLOW_US;
+  if (is_troubled && !c->call.example && a->kind != ATTEMPT_ABORT) c->call.example = a->id;
+  c->is_applied |= (a->flags & ATTEMPT_APPLIED) != 0;
+  c->call.in_doubt |= (a->flags & ATTEMPT_IN_DOUBT) != 0;
+}
+
+static void add_attempt(struct open_call *c, const struct call_attempt *a) {
+  c->call.attempts++;
+  c->first = c->last = *a;
+  c->is_aborted = a->kind == ATTEMPT_ABORT;
+  if (a->flags & ATTEMPT_STARTS_TRANSACTION) c->call.in_doubt = false;
+  extend(c, a);
+}
+
+static void begin_call(struct open_call *c, const struct call_attempt *a) {
+  *c = (struct open_call){{.start_us = a->start_us, .count = 1, .application = a->application, .kind = kind_of(a)}};
+  add_attempt(c, a);
+}
+
+static enum call_outcome outcome_of(const struct open_call *c) {
+  const struct call_attempt *a = &c->last;
+  bool is_brief = c->call.end_us - c->call.start_us < TRACE_SLOW_US && c->call.attempts == 1;
+  if (a->kind == ATTEMPT_ABORT || is_barely_seen(a)) return CALL_ABANDONED;
+  if (a->flags & ATTEMPT_LEFT) return is_brief ? CALL_CANCELED : CALL_FAILED;
+  if (a->flags & ATTEMPT_DROPPED) return CALL_FAILED;
+  if (a->flags & NO_REPLY) return is_brief ? CALL_ABANDONED : CALL_UNFINISHED;
+  if (a->code) return a->flags & ATTEMPT_OWN_ERROR ? CALL_OWN_ERROR : CALL_FAILED;
+  return a->flags & ATTEMPT_IN_TRANSACTION && a->kind != ATTEMPT_COMMIT ? CALL_ABANDONED : CALL_SUCCEEDED;
+}
+
+static void close_call(struct call_joiner *j, struct open_call *c) {
+  struct joined_call *call = &c->call;
+  const struct call_attempt *a = &c->last;
+  call->outcome = outcome_of(c);
+  call->code = a->code;
+  call->has_result = call->outcome == CALL_SUCCEEDED || call->outcome == CALL_OWN_ERROR;
+  call->in_doubt &= !call->has_result && !c->is_applied && call->outcome != CALL_ABANDONED;
+  if (call->outcome == CALL_SUCCEEDED && a->flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
+    call->has_result = a->events > 0;
+    call->count = BSON_MAX(a->events, a->kind == ATTEMPT_WATCH);
+  }
+  j->receive(j->ctx, call);
+}
+
+// --- retryable writes and reads, and transactions ---
+
+static bool has_same_number(const struct open_call *c, const struct call_attempt *a) {
+  return a->flags & c->last.flags & ATTEMPT_HAS_NUMBER && a->txn_number == c->last.txn_number;
+}
+
+// A call with a later deadline is another call.
+static bool repeats_command(const struct open_call *c, const struct call_attempt *a) {
+  return a->subject == c->first.subject && a->start_us - c->call.end_us < RETRY_US &&
+         a->max_time_ms <= c->first.max_time_ms;
+}
+
+static bool retries_read(const struct open_call *c, const struct call_attempt *a) {
+  const struct call_attempt *last = &c->last;
+  if (a->kind != ATTEMPT_READ || last->kind != ATTEMPT_READ || (a->flags | last->flags) & ATTEMPT_IN_TRANSACTION)
+    return false;
+  bool may_retry = c->call.attempts == 1 || a->max_time_ms < last->max_time_ms;
+  bool is_retriable = last->flags & ATTEMPT_RETRIABLE || (met_network_error(last) && !is_barely_seen(last));
+  return is_retriable && may_retry && repeats_command(c, a);
+}
+
+// A driver adds the label to a network error itself, unless it has met that error in a commit.
+static bool retries_transaction(const struct open_call *c, const struct call_attempt *a) {
+  const struct call_attempt *last = &c->last;
+  if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || !(last->flags & ATTEMPT_IN_TRANSACTION)) return false;
+  bool is_transient =
+      last->flags & ATTEMPT_TRANSIENT || (last->kind != ATTEMPT_COMMIT && last->kind != ATTEMPT_ABORT &&
+                                          met_network_error(last) && (c->is_aborted || !is_barely_seen(last)));
+  // If the run has begun during the transaction, its first command is unknown.
+  return is_transient && (repeats_command(c, a) || !(c->first.flags & ATTEMPT_STARTS_TRANSACTION));
+}
+
+// The first error of a transaction is its cause, because the later commands fail only since it has been aborted.
+static void continue_transaction(struct open_call *c, const struct call_attempt *a) {
+  bool is_commit = a->kind == ATTEMPT_COMMIT,
+       is_doomed = attempt_has_failed(&c->last) && c->last.kind != ATTEMPT_COMMIT;
+  c->call.attempts += is_commit && c->last.kind == ATTEMPT_COMMIT;
+  c->is_aborted |= a->kind == ATTEMPT_ABORT;
+  if (a->kind == ATTEMPT_WRITE) c->call.kind = CALL_WRITES;
+  extend(c, a);
+  if (a->kind == ATTEMPT_ABORT) return;
+  if (is_commit && a->code && !(a->flags & ATTEMPT_IN_DOUBT)) c->call.in_doubt = false;
+  if (is_doomed && (!is_commit || attempt_has_failed(a)))
+    c->last.flags |= a->flags & ATTEMPT_TRANSIENT;
+  else
+    c->last = *a;
+}
+
+// --- change streams ---
+
+// An application that closes a stream ends its waiting getMore, with killCursors or by closing the connection.
+static bool looks_closed(const struct call_attempt *a) {
+  if (a->kind != ATTEMPT_GET_MORE || a->flags & ATTEMPT_DROPPED || duration_us(a) >= LATE_TIMER_US) return false;
+  return a->flags & NO_REPLY || a->code == ERR_CursorNotFound || a->code == ERR_Interrupted;
+}
+
+static void close_stream_call(struct call_joiner *j, struct open_call *c) {
+  if (!looks_closed(&c->last)) close_call(j, c);
+}
+
+static bool resumes(const struct open_call *c, const struct call_attempt *a) {
+  const struct call_attempt *last = &c->last;
+  bool is_retry = last->kind == ATTEMPT_WATCH && c->call.attempts == 1 && a->session == last->session;
+  int64_t within_us = looks_closed(last) && !(last->flags & ATTEMPT_LOST) ? AT_ONCE_US : RETRY_US;
+  return (a->flags & ATTEMPT_RESUMES || is_retry) && a->application == last->application &&
+         a->subject == last->subject && a->start_us - last->end_us < within_us;
+}
+
+static struct open_call take_broken(struct call_joiner *j, size_t i) {
+  struct open_call c = j->broken[i];
+  memmove(&j->broken[i], &j->broken[i + 1], (--j->n_broken - i) * sizeof c);
+  return c;
+}
+
+static void add_stream_attempt(struct call_joiner *j, const struct call_attempt *a) {
+  struct open_call c;
+  size_t i = a->kind == ATTEMPT_WATCH ? j->n_broken : 0;
+  while (i && !resumes(&j->broken[i - 1], a)) i--;
+  if (i) {
+    c = take_broken(j, i - 1);
+    add_attempt(&c, a);
+    c.call.kind = CALL_EVENTS;
+  } else {
+    begin_call(&c, a);
+  }
+  if (!(a->flags & (ATTEMPT_RETRIABLE | NETWORK_ERROR)) && a->code != ERR_CursorNotFound) {
+    close_stream_call(j, &c);
+    return;
+  }
+  if (j->n_broken == MAX_BROKEN_STREAMS) {
+    struct open_call oldest = take_broken(j, 0);
+    close_stream_call(j, &oldest);
+  }
+  j->broken[j->n_broken++] = c;
+}
+
+// --- sessions ---
+
+static void close_session_call(struct call_joiner *j, struct session *s) {
+  if (s->has_call) close_call(j, &s->open);
+  s->has_call = false;
+}
+
+static struct session *session_of(struct call_joiner *j, uint64_t key) {
+  struct session *s = map_get(j->by_key, &key, sizeof key);
+  bool is_new = !s;
+  if (is_new && map_count(j->by_key) == MAX_SESSIONS) {
+    close_session_call(j, s = j->sessions);
+    (void)map_remove(j->by_key, &s->key, sizeof s->key);
+  }
+  if (s)
+    DL_DELETE(j->sessions, s);
+  else
+    s = arena_alloc(j->arena, sizeof *s);
+  if (is_new) {
+    *s = (struct session){key};
+    (void)map_put(j->by_key, &key, sizeof key, s);
+  }
+  DL_APPEND(j->sessions, s);
+  return s;
+}
+
+void call_joiner_add(struct call_joiner *j, const struct call_attempt *attempt) {
+  struct session *s = session_of(j, attempt->session);
+  struct open_call *c = &s->open;
+  struct call_attempt a = *attempt;
+  // Only a successful reply shows that a getMore belongs to a change stream.
+  if (a.kind == ATTEMPT_GET_MORE && attempt_has_failed(&a) && s->has_stream) a.flags |= ATTEMPT_OF_STREAM;
+  s->has_stream = a.session && a.flags & ATTEMPT_OF_STREAM;
+  bool may_continue = a.session && s->has_call, has_number = may_continue && has_same_number(c, &a);
+  if (a.flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
+    close_session_call(j, s);
+    add_stream_attempt(j, &a);
+  } else if (has_number && a.flags & ATTEMPT_IN_TRANSACTION) {
+    continue_transaction(c, &a);
+  } else if (has_number || (may_continue && (retries_read(c, &a) || retries_transaction(c, &a)))) {
+    add_attempt(c, &a);
+  } else {
+    close_session_call(j, s);
+    begin_call(c, &a);
+    s->has_call = true;
+  }
+}
+
+void call_joiner_finish(struct call_joiner *j) {
+  for (struct session *s = j->sessions; s; s = s->next) close_session_call(j, s);
+  for (size_t i = 0; i < j->n_broken; i++) close_stream_call(j, &j->broken[i]);
+  j->n_broken = 0;
+}
