@@ -224,6 +224,16 @@ static void end_write_stall(struct operation *op, struct fault_key key) {
 
 // --- the state ---
 
+[[nodiscard]] static bool note_command(struct request *r, bson_t *reply, struct error *err) {
+  enum { MAX_NOTE_BYTES = 32 * 1024 };
+  bson_t note;
+  if (!faults_check_allowed(r, err)) return false;
+  if (!doc_doc(r->body, r->name, &note) || note.len > MAX_NOTE_BYTES)
+    return error_set(err, ERR_BadValue, "%s takes a document of at most %d bytes", r->name, MAX_NOTE_BYTES);
+  fault_record_note(&note);
+  return true;
+}
+
 static struct {
   void (*append)(void *ctx, bson_t *reply);
   void *ctx;
@@ -260,6 +270,8 @@ void faults_extend_state(void (*append)(void *ctx, bson_t *reply), void *ctx) {
 const struct command fault_commands[] = {
     {"_shardletFaults", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, state_command,
      "Reports the injected faults of this process."},
+    {"_shardletNote", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, note_command,
+     "Keeps the description of a fault command for the observers."},
     {"_shardletNetwork", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, network_command,
      "Takes this process off the network, or puts it back."},
     {"_shardletLink", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, link_command,

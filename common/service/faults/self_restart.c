@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/service/faults/fault_records.h"
 
 // Carries the downtime and `last_halt` across execv().
 #define RESTART_VARIABLE "SHARDLET_RESTARTED"
@@ -52,6 +53,7 @@ bool self_restart_prepare(char **arguments, const char *lock_path) {
   last_halt.for_ms = strtoll(state, &state, 10);
   (void)snprintf(last_halt.fault, sizeof last_halt.fault, "%s", state + strspn(state, " "));
   (void)unsetenv(RESTART_VARIABLE);
+  fault_records_restore();
   (void)prctl(PR_SET_NAME, basename(arguments[0])); // execv() has named the process "exe".
   int lock = lock_path ? open(lock_path, O_RDONLY | O_CLOEXEC) : -1;
   if (lock >= 0) (void)flock(lock, LOCK_EX | LOCK_NB);
@@ -77,5 +79,6 @@ void self_restart_execute(void) {
   (void)snprintf(state, sizeof state, "%" PRId64 " %" PRId64 " %" PRId64 " %s", down_ms, last_halt.at_ms,
                  last_halt.for_ms, last_halt.fault);
   (void)setenv(RESTART_VARIABLE, state, 1);
+  fault_records_save();
   (void)execv("/proc/self/exe", restart_arguments);
 }

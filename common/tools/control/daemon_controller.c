@@ -6,6 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/tools/control/command_note.h"
 #include "common/tools/control/halts.h"
 #include "common/tools/control/late_repair.h"
 #include "common/tools/control/process_advice.h"
@@ -116,8 +117,8 @@ static struct operation *start_follower(struct loop *l, const struct controller 
 
 // --- requests ---
 
-bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, fault_request *run,
-                           const bson_t *request, bson_t *reply, struct error *err) {
+bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, const char *name,
+                           fault_request *run, const bson_t *request, bson_t *reply, struct error *err) {
   struct controller c = {.ctx = seeds->config ? arena_strdup(op->arena, seeds->config) : NULL,
                          .client = operation_request(op),
                          .isolate = isolate,
@@ -126,7 +127,13 @@ bool daemon_controller_run(struct operation *op, const struct discovery_seeds *s
                          .settle = settle,
                          .start_follower = start_follower};
   c.roster = discover_cluster(op, seeds, err);
-  return c.roster && run(op, &c, request, reply, err);
+  if (!c.roster) return false;
+  struct command_note note = command_note_begin(op->arena, name, request, c.roster, nullptr);
+  command_note_send(op, &note, c.roster);
+  bool ok = run(op, &c, request, reply, err);
+  command_note_end(&note, ok ? reply : nullptr);
+  command_note_send(op, &note, c.roster);
+  return ok;
 }
 
 // Ends the stalls. Only the user can resume a paused daemon.
@@ -159,7 +166,7 @@ bool daemon_controller_command(struct request *r, const struct discovery_seeds *
                                bson_t *reply, struct error *err) {
   const char *name = r->coll;
   if (!strcmp(name, "continue") && faults_are_allowed())
-    return daemon_controller_run(r->op, seeds, request_continue, request, reply, err);
+    return daemon_controller_run(r->op, seeds, name, request_continue, request, reply, err);
   bool halts = is_process_command(name) && halt_is_temporary(name, request) && faults_are_allowed();
   if (is_process_command(name) && !halts) {
     const struct roster *roster = discover_cluster(r->op, seeds, err);
@@ -167,7 +174,7 @@ bool daemon_controller_command(struct request *r, const struct discovery_seeds *
   }
   fault_request *run = halts ? request_halt : fault_request_find(name);
   if (!faults_are_allowed()) return fail_faults_off(r->op->arena, err);
-  if (daemon_controller_run(r->op, seeds, run, request, reply, err)) return true;
+  if (daemon_controller_run(r->op, seeds, name, run, request, reply, err)) return true;
   // With a member's own code, the client would conclude that this daemon lacks shardletFault.
   if (err->code == ERR_CommandNotFound) err->code = ERR_IllegalOperation;
   return false;

@@ -7,8 +7,8 @@
 #include "common/service/requests/command.h"
 
 // Discovers the cluster, and runs a request on it.
-[[nodiscard]] bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, fault_request *run,
-                                         const bson_t *request, bson_t *reply, struct error *err);
+[[nodiscard]] bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, const char *name,
+                                         fault_request *run, const bson_t *request, bson_t *reply, struct error *err);
 // Runs a valid shardletFault (fault_command.h) in a cluster that has no launcher.
 [[nodiscard]] bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds,
                                              const bson_t *request, bson_t *reply, struct error *err);

@@ -7,6 +7,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/server/advertised.h"
 #include "common/net/server/last_reply.h"
+#include "common/tools/control/command_note.h"
 #include "common/tools/control/daemon_controller.h"
 #include "common/tools/control/fault_options.h"
 #include "common/tools/control/launcher_client.h"
@@ -65,6 +66,7 @@ bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply
   bson_t *fields = DOC_WITHOUT(r->op->arena, r->body, r->name);
   bson_t *request = fault_options_read(r->op->arena, r->coll, fields, err);
   if (!request) return false;
+  command_words_copy(r->body, request);
   r->waited = true;
   if (r->conn) connection_postpone_cuts(r->conn);
   if (launcher_there()) return forward_to_launcher(r, with_configured_targets(r, request), reply, err);

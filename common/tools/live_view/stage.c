@@ -5,10 +5,12 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/faults.h"
+#include "common/tools/control/command_note.h"
 #include "common/tools/control/health.h"
 
 enum {
   CALL_MS = 10000,
+  NOTE_MS = 1000,
   ELECTION_MARGIN_MS = 3000,
   SOON_MS = STAGE_OUTAGE_MS + 1000,
   RECOVERY_MS = 20000,
@@ -80,11 +82,26 @@ const bson_t *stage_halt_command(struct arena *a, bool kills, int64_t pause_ms) 
   return kills ? doc_of_str(a, "_shardletCrash", "now") : ARENA_BCON(a, "_shardletStall", BCON_INT64(pause_ms));
 }
 
+// The other members keep the note too, because the fault can end this one.
+static void send_note(struct operation *op, const struct stage *s, bool kills, const struct daemon_state *d,
+                      int64_t for_ms) {
+  const struct evidence *e = s->observer->evidence;
+  struct command_note note = command_note_of_halt(op->arena, kills, d->id, d->name, for_ms);
+  struct remote_command command = {
+      .db = "admin", .body = command_note_request(op->arena, &note), .timeout_ms = NOTE_MS};
+  const bson_t *reply;
+  for (size_t i = 0; i < e->n; i++)
+    if (!strcmp(e->daemons[i]->set, d->set) && daemon_reports(e->daemons[i]))
+      (void)s->observer->call(op, s->observer->ctx, e->daemons[i]->id, d->is_router, &command, &reply,
+                              &(struct error){});
+}
+
 // The member injects the fault itself, which can end the call without a reply.
 [[nodiscard]] static bool halt_directly(struct operation *op, const struct stage *s, bool kills,
                                         const struct daemon_state *d, int64_t for_ms, struct error *err) {
   const bson_t *body = stage_halt_command(op->arena, kills, for_ms), *reply;
   bool sent = false;
+  send_note(op, s, kills, d, for_ms);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = for_ms + CALL_MS, .may_have_run = &sent};
   if (s->observer->call(op, s->observer->ctx, d->id, false, &command, &reply, err)) return true;
   if (err->code == ERR_CommandNotFound)

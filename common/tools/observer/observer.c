@@ -112,6 +112,6 @@ void observer_publish_records(struct observer *o, const char *type, const char *
     bson_t *event = ARENA_BCON(a, "run", BCON_UTF8(cursor->run));
     if (host) BSON_APPEND_UTF8(event, "host", host);
     bson_copy_to_excluding_noinit(&record, event, "mono", NULL);
-    observer_emit(o, type, event);
+    observer_emit(o, doc_has(&record, "command") ? "command" : type, event);
   }
 }

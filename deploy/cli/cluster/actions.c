@@ -41,6 +41,7 @@ static const struct {
   if (!request) return NULL;
   BSON_APPEND_UTF8(request, "do", name);
   doc_append_field(request, NULL, given, FORWARDER_FIELD);
+  command_words_copy(given, request);
   return request;
 }
 
@@ -63,7 +64,9 @@ bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bs
     return error_set(err, ERR_NotYetInitialized, "The cluster is still starting.");
   if (fault) {
     struct controller controller = fleet_controller(op, f);
-    return fault(op, &controller, request, answer, err);
+    struct command_note note = command_note_begin(op->arena, name, request, controller.roster, nullptr);
+    process_records_note(&note);
+    return process_records_end_note(&note, fault(op, &controller, request, answer, err), answer);
   }
   if (is_process_command(name)) return process_fault_run(op, f, request, answer, err);
   for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/tools/control/command_note.h"
 #include "common/tools/control/duration.h"
 #include "common/tools/control/fault_options.h"
 #include "common/service/faults/holds.h"
@@ -25,6 +26,23 @@ static void append_peers(const struct command_line *line, bson_t *request) {
   if (peers.n) BSON_APPEND_ARRAY(request, "from", peers.bson);
 }
 
+// Returns the command as it was typed, without the options that select the cluster or the format. A URI can have a password.
+static const char *typed_words(const char *name, const struct command_line *line) {
+  const struct option_group *const omitted[] = {&selection_group, &router_group, nullptr};
+  const char *words = name;
+  for (char **word = line->arguments + 1; *word; word++) {
+    const char *key = *word + strspn(*word, "-");
+    const struct option *x =
+        key > *word ? option_find(omitted, arena_strndup(line->arena, key, strcspn(key, "="))) : nullptr;
+    // Only the value of an option can need quotes.
+    int plain = key > *word ? (int)(strcspn(*word, "=") + (strchr(key, '=') != nullptr)) : 0;
+    const char *rest = plain && !(*word)[plain] ? "" : user_shell_word(line->arena, *word + plain);
+    if (!x) words = arena_printf(line->arena, "%s %.*s%s", words, plain, *word, rest);
+    if (x && x->type != OPTION_FLAG && !strchr(key, '=') && word[1]) word++;
+  }
+  return words;
+}
+
 static bson_t *request_for(const char *name, const struct command_line *line) {
   static const char *const texts[] = {"for", "jitter"};
   bson_t *request = doc_of_str(line->arena, "do", name);
@@ -35,6 +53,7 @@ static bson_t *request_for(const char *name, const struct command_line *line) {
   if (options_has(line->options, "close")) BSON_APPEND_BOOL(request, "close", true);
   if (options_has(line->options, "clean")) BSON_APPEND_BOOL(request, "clean", true);
   append_peers(line, request);
+  command_words_append(request, typed_words(name, line));
   return request;
 }
 
@@ -134,21 +153,42 @@ static const bson_t *resize(const struct command_line *line, const bson_t *reque
   return reply;
 }
 
-int command_add_shard(const char *name, struct command_line *line) {
-  const bson_t *reply = resize(line, request_for(name, line), "");
-  if (reply) reply_print(line, reply);
+// Without a launcher, this process is the controller of add-shard and remove-shard, so a router keeps the note.
+static void send_note(const struct command_line *line, const struct command_note *note) {
+  struct error ignored; // The command itself reports a router that it cannot use.
+  struct uri uri;
+  if (locate_bypasses_launcher(line) && locate_routers(line, &uri, &ignored))
+    (void)direct_command(line->arena, &uri, true, command_note_request(line->arena, note), &ignored);
+}
+
+// `run` returns the last reply, or NULL after printing an error. Returns the exit code.
+static int resize_with_note(const char *name, const struct command_line *line,
+                            const bson_t *(*run)(const struct command_line *line, const bson_t *request)) {
+  const bson_t *request = request_for(name, line);
+  struct command_note note = command_note_begin(line->arena, name, request, nullptr, &(struct daemon_list){});
+  if (note.fields) send_note(line, &note);
+  const bson_t *reply = run(line, request);
+  command_note_end(&note, reply);
+  if (note.fields) send_note(line, &note);
   return !reply;
 }
 
+static const bson_t *add_shard(const struct command_line *line, const bson_t *request) {
+  const bson_t *reply = resize(line, request, "");
+  if (reply) reply_print(line, reply);
+  return reply;
+}
+
+int command_add_shard(const char *name, struct command_line *line) {
+  return resize_with_note(name, line, add_shard);
+}
+
 // Polls, so that the progress can be printed and Ctrl-C stops the waiting. With --json, prints only the final reply.
-int command_remove_shard(const char *name, struct command_line *line) {
+static const bson_t *remove_shard(const struct command_line *line, const bson_t *request) {
   enum { HINT_AFTER_MS = 15000 };
   int64_t hint_at_ms = INT64_MAX;
-  bson_t *request = request_for(name, line);
   bool json = options_has(line->options, "json");
   const char *progress = "";
-  if (!line->n_words && locate_bypasses_launcher(line))
-    return print_error(&(struct error){.code = ERR_BadValue, .message = "The shard to remove is missing."});
   for (const bson_t *reply; (reply = resize(line, request, progress));
        uv_sleep((unsigned)shard_drain_pause_ms(reply))) {
     bool completed = !strcmp(doc_str(reply, "state", ""), "completed");
@@ -161,7 +201,13 @@ int command_remove_shard(const char *name, struct command_line *line) {
       hint_at_ms = INT64_MAX;
     }
     (void)fflush(stdout);
-    if (completed) return 0;
+    if (completed) return reply;
   }
-  return 1;
+  return nullptr;
+}
+
+int command_remove_shard(const char *name, struct command_line *line) {
+  if (!line->n_words && locate_bypasses_launcher(line))
+    return print_error(&(struct error){.code = ERR_BadValue, .message = "The shard to remove is missing."});
+  return resize_with_note(name, line, remove_shard);
 }

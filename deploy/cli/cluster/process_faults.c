@@ -143,12 +143,20 @@ struct action {
   struct member *forwarder; // NULL unless one of `asked` has forwarded the request and is not paused
   bson_t *reply;
   struct disturbance fault; // zeroed for a repair
+  struct command_note note;
 };
 
 static bool contains(const struct targets *t, const struct member *m) {
   for (size_t i = 0; i < t->n; i++)
     if (t->members[i] == m) return true;
   return false;
+}
+
+static struct daemon_list asked_daemons(const struct roster *r, const struct action *x) {
+  struct daemon_list asked = {};
+  for (size_t i = 0; i < r->all.n; i++)
+    if (contains(&x->asked, r->all.items[i]->source)) daemon_list_add(r->arena, &asked, r->all.items[i]);
+  return asked;
 }
 
 static const char *describe_done(struct arena *a, const struct action *x, const char *one, const char *several) {
@@ -239,9 +247,7 @@ static const char *complete_halt(struct operation *op, const struct action *x, i
 // Returns a description, or NULL if no target was stalled.
 static const char *end_stalls(struct operation *op, struct action *x) {
   struct controller c = fleet_controller_of(x->fleet, fleet_roster(op->arena, x->fleet, NULL));
-  struct daemon_list asked = {0};
-  for (size_t i = 0; i < c.roster->all.n; i++)
-    if (contains(&x->asked, c.roster->all.items[i]->source)) daemon_list_add(op->arena, &asked, c.roster->all.items[i]);
+  struct daemon_list asked = asked_daemons(c.roster, x);
   struct daemon_list ended = stalls_end(op, &c, &asked);
   for (size_t i = 0; i < ended.n; i++) {
     struct member *m = ended.items[i]->source;
@@ -303,14 +309,18 @@ static const char *quiescing_text(struct operation *op, const struct action *x) 
 struct detached_restart {
   struct member *forwarder;
   bson_t *request;
+  struct command_note note;
 };
 
 static void restart_detached(struct operation *op, void *arg) {
   struct detached_restart *d = arg;
   struct fleet *f = d->forwarder->set->fleet;
   struct error err;
-  if (!maintenance_restart(op, f, d->request, arena_bson(op->arena), &err) && !f->stopping)
+  bson_t reply = BSON_INITIALIZER;
+  if (!process_records_end_note(&d->note, maintenance_restart(op, f, d->request, &reply, &err), &reply) && !f->stopping)
     event_say(f, "restart failed", d->forwarder, "%s", err.message);
+  bson_destroy(&reply);
+  bson_destroy(d->note.fields);
   bson_destroy(d->request);
   bson_free(d);
 }
@@ -323,12 +333,28 @@ static void restart_detached(struct operation *op, void *arg) {
   // That function also rejects a restart that comes too early.
   if (!x->forwarder || !f->up || f->restarting) return maintenance_restart(op, f, x->request, x->reply, err);
   struct detached_restart *d = bson_malloc(sizeof *d);
-  *d = (struct detached_restart){x->forwarder, bson_copy(x->request)};
+  *d = (struct detached_restart){x->forwarder, bson_copy(x->request), {bson_copy(x->note.fields), x->note.begun_us}};
+  x->note.fields = nullptr; // The restart ends its own copy.
   (void)operation_start(op->loop, "restart", restart_detached, d);
   const char *text = arena_printf(op->arena, "The restart of %s has begun.", targets_text(op->arena, &x->asked));
   targets_append(&x->asked, x->reply);
   BSON_APPEND_UTF8(x->reply, "text", text);
   return true;
+}
+
+[[nodiscard]] static bool run_action(struct operation *op, struct action *x, const char *name, struct error *err) {
+  if (!strcmp(name, "kill"))
+    return run_halt(op, x, "kill", doc_bool(x->request, "clean", false) ? SIGTERM : SIGKILL, err);
+  if (!strcmp(name, "pause")) return run_halt(op, x, "pause", SIGSTOP, err);
+  if (!strcmp(name, "continue")) return run_continue(op, x, err);
+  if (!strcmp(name, "revive")) return run_revive(op, x, err);
+  INVARIANT(!strcmp(name, "restart"));
+  return run_restart(op, x, err);
+}
+
+static struct command_note begin_note(struct arena *a, const struct action *x, const char *name) {
+  struct daemon_list targets = asked_daemons(fleet_roster(a, x->fleet, NULL), x);
+  return command_note_begin(a, name, x->request, nullptr, &targets);
 }
 
 bool process_fault_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {
@@ -342,11 +368,8 @@ bool process_fault_run(struct operation *op, struct fleet *f, const bson_t *requ
     // A paused forwarder reads the reply only after the repair, so it must not signal itself then.
     if (m->pid == doc_i64(request, FORWARDER_FIELD, -1) && !member_paused(m)) x.forwarder = m;
   }
-  if (!strcmp(name, "kill"))
-    return run_halt(op, &x, "kill", doc_bool(request, "clean", false) ? SIGTERM : SIGKILL, err);
-  if (!strcmp(name, "pause")) return run_halt(op, &x, "pause", SIGSTOP, err);
-  if (!strcmp(name, "continue")) return run_continue(op, &x, err);
-  if (!strcmp(name, "revive")) return run_revive(op, &x, err);
-  INVARIANT(!strcmp(name, "restart"));
-  return run_restart(op, &x, err);
+  x.note = begin_note(op->arena, &x, name);
+  process_records_note(&x.note);
+  bool ok = run_action(op, &x, name, err);
+  return process_records_end_note(&x.note, ok, reply);
 }

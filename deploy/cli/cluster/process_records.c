@@ -62,6 +62,19 @@ void process_records_update(struct fleet *f) {
   }
 }
 
+void process_records_note(const struct command_note *note) {
+  if (!note->fields) return;
+  bson_t *record = BCON_NEW("command", BCON_DOCUMENT(note->fields));
+  record_ring_add(&ring, clock_mono_us(), 0, record);
+  bson_destroy(record);
+}
+
+bool process_records_end_note(struct command_note *note, bool ok, const bson_t *reply) {
+  command_note_end(note, ok ? reply : nullptr);
+  process_records_note(note);
+  return ok;
+}
+
 void process_records_reply(struct fleet *f, const bson_t *request, bson_t *reply) {
   process_records_update(f);
   record_ring_reply(&ring, clock_mono_us(), request, reply);

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_LAUNCHER_PROCESS_RECORDS_H
 #define SHARDLET_LAUNCHER_PROCESS_RECORDS_H
 
+#include "common/tools/control/command_note.h"
 #include "deploy/cli/cluster/fleet.h"
 
 // Returns the state of the process, or DAEMON_UNKNOWN if only the daemon knows it.
@@ -10,6 +11,10 @@ enum daemon_status process_condition(const struct member *m);
 void process_records_expect(struct member *m);
 // Adds a record for each daemon whose process, cuts or timers have changed.
 void process_records_update(struct fleet *f);
+// Keeps the note of a fault command, if it has fields.
+void process_records_note(const struct command_note *note);
+// Adds the outcome to such a note, and keeps it again. Returns `ok`.
+bool process_records_end_note(struct command_note *note, bool ok, const bson_t *reply);
 // Answers the request {run, after} as launcher_feed.h describes it.
 void process_records_reply(struct fleet *f, const bson_t *request, bson_t *reply);
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/map.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/balancing.h"
@@ -9,6 +10,7 @@
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/cluster/process_records.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/targets.h"
 #include "deploy/cli/test/router_requests.h"
@@ -58,7 +60,7 @@ bool shard_add_set(struct operation *op, const struct cluster_access *c, const c
   return BSON_APPEND_UTF8(reply, "text", arena_printf(op->arena, "%s was added as %s.%s", name, address, forecast));
 }
 
-bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool start_and_add(struct operation *op, struct fleet *f, bson_t *reply, struct error *err) {
   const struct cluster_access c = {call_fleet, f};
   const bson_t *result;
   struct targets started;
@@ -76,6 +78,12 @@ bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bso
   event_say(f, "added", started.members[0], "%.*s", (int)strcspn(text, "\n"), text);
   targets_append(&started, reply);
   return true;
+}
+
+bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {
+  struct command_note note = command_note_begin(op->arena, "add-shard", request, nullptr, &(struct daemon_list){});
+  process_records_note(&note);
+  return process_records_end_note(&note, start_and_add(op, f, reply, err), reply);
 }
 
 // --- removing ---
@@ -213,5 +221,15 @@ bool shard_remove(struct operation *op, struct fleet *f, const bson_t *request, 
     if (set_is_shard(set) && !strcmp(set->name, what)) x.set = set;
   if (!x.set)
     return error_set(err, ERR_BadValue, "There is no shard '%s'. The shards are named sh1, sh2 and so on.", what);
-  return op_in_batches(op, drain_step, &x, err);
+  // A client polls with this request until the shard is removed, and all its requests count as one command.
+  static struct map *notes;
+  if (!notes) notes = map_new();
+  if (!map_gets(notes, what) && !x.set->removed) {
+    struct command_note note = command_note_begin(f->arena, "remove-shard", request, nullptr, &(struct daemon_list){});
+    process_records_note(&note);
+    (void)map_puts(notes, what, arena_memdup(f->arena, &note, sizeof note));
+  }
+  bool ok = op_in_batches(op, drain_step, &x, err);
+  struct command_note *ended = !ok || x.set->removed ? map_removes(notes, what) : nullptr;
+  return ended ? process_records_end_note(ended, ok, reply) : ok;
 }

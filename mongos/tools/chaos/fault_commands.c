@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/faults/fault_records.h"
 #include "common/tools/control/broadcast.h"
+#include "common/tools/control/command_note.h"
 #include "common/tools/control/daemon_controller.h"
 #include "common/tools/control/fault_command.h"
 #include "common/tools/control/fault_options.h"
@@ -48,8 +50,14 @@ struct discovery_seeds router_discovery_seeds(struct operation *op, struct route
   return faults_read_millis(r, "millis", ms, err);
 }
 
-[[nodiscard]] static bool send_millis(struct request *r, const char *command, int64_t ms, bson_t *reply,
-                                      struct error *err) {
+static struct command_note begin_note(const struct request *r, const char *name, int64_t ms,
+                                      const struct daemon_list *targets) {
+  bson_t *request = ARENA_BCON(r->op->arena, "what", BCON_UTF8(r->coll), "duration", BCON_INT64(ms));
+  return command_note_begin(r->op->arena, name, request, nullptr, targets);
+}
+
+[[nodiscard]] static bool send_millis(struct request *r, const char *name, const char *command, int64_t ms,
+                                      bson_t *reply, struct error *err) {
   struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
   const struct roster *roster = discover_for_target(r->op, &seeds, r->coll, err);
   struct bson_array hosts = {.bson = arena_bson(r->op->arena)};
@@ -57,9 +65,12 @@ struct discovery_seeds router_discovery_seeds(struct operation *op, struct route
   struct broadcast_result result;
   bson_t *body = arena_bson(r->op->arena);
   BSON_APPEND_INT64(body, command, ms);
-  if (!roster || !target_select(roster, r->coll, &asked, err) ||
-      !broadcast_fault(r->op, &asked, body, !ms, &result, err))
-    return false;
+  if (!roster || !target_select(roster, r->coll, &asked, err)) return false;
+  struct command_note note = begin_note(r, name, ms, &asked);
+  bool ok = broadcast_fault(r->op, &asked, body, !ms, &result, err);
+  command_note_end(&note, ok ? reply : nullptr);
+  command_note_send(r->op, &note, roster);
+  if (!ok) return false;
   for (size_t i = 0; i < result.done.n; i++) bson_array_add_str(&hosts, result.done.items[i]->id);
   return BSON_APPEND_ARRAY(reply, "hosts", hosts.bson);
 }
@@ -67,36 +78,40 @@ struct discovery_seeds router_discovery_seeds(struct operation *op, struct route
 [[nodiscard]] static bool run_delay(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0;
   if (!read_target(r, &ms, err)) return false;
-  if (strcmp(r->coll, "mongos") != 0) return send_millis(r, "_shardletDelay", ms, reply, err);
+  if (strcmp(r->coll, "mongos") != 0) return send_millis(r, "delay", "_shardletDelay", ms, reply, err);
+  struct roster_daemon self = {.name = router_of(r)->host_port, .id = router_of(r)->host_port};
+  struct command_note note = begin_note(r, "delay", ms, &(struct daemon_list){&(struct roster_daemon *){&self}, 1});
   faults_set_delay(ms);
+  command_note_end(&note, reply);
+  if (note.fields) fault_record_note(note.fields);
   BCON_APPEND(reply, "hosts", "[", BCON_UTF8(router_of(r)->host_port), "]");
   return true;
 }
 
 [[nodiscard]] static bool run_lag(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0;
-  return read_target(r, &ms, err) && send_millis(r, "_shardletLag", ms, reply, err);
+  return read_target(r, &ms, err) && send_millis(r, "lag", "_shardletLag", ms, reply, err);
 }
 
 // --- holds ---
 
-[[nodiscard]] static bool run_on_members(struct request *r, fault_request *run, const bson_t *request, bson_t *reply,
+[[nodiscard]] static bool run_on_members(struct request *r, const char *name, const bson_t *request, bson_t *reply,
                                          struct error *err) {
   if (!faults_check_allowed(r, err)) return false;
   struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
   r->waited = true;
-  return daemon_controller_run(r->op, &seeds, run, request, reply, err);
+  return daemon_controller_run(r->op, &seeds, name, fault_request_find(name), request, reply, err);
 }
 
 [[nodiscard]] static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
   bson_t *fields = DOC_WITHOUT(r->op->arena, r->body, r->name);
   if (r->coll) BSON_APPEND_UTF8(fields, "what", r->coll);
   const bson_t *request = fault_options_read(r->op->arena, "hold", fields, err);
-  return request && run_on_members(r, request_hold, request, reply, err);
+  return request && run_on_members(r, "hold", request, reply, err);
 }
 
 [[nodiscard]] static bool run_release(struct request *r, bson_t *reply, struct error *err) {
-  return run_on_members(r, request_release, r->body, reply, err);
+  return run_on_members(r, "release", r->body, reply, err);
 }
 
 const struct command router_fault_commands[] = {

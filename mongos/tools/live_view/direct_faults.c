@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/tools/control/command_note.h"
 #include "common/tools/control/target.h"
 #include "common/service/faults/daemon_names.h"
 #include "mongos/tools/chaos/fault_commands.h"
@@ -23,7 +24,10 @@ struct direct_fault {
   if (targets.n != 1) return error_set(err, ERR_BadValue, "The action must name one member.");
   const struct roster_daemon *d = targets.items[0];
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s.", d->name, daemon_status_name(d->state));
-  const bson_t *command = stage_halt_command(op->arena, !strcmp(f->action, "kill"), STAGE_OUTAGE_MS), *reply;
+  bool kills = !strcmp(f->action, "kill");
+  struct command_note note = command_note_of_halt(op->arena, kills, d->id, d->name, STAGE_OUTAGE_MS);
+  command_note_send(op, &note, roster);
+  const bson_t *command = stage_halt_command(op->arena, kills, STAGE_OUTAGE_MS), *reply;
   bool sent = false;
   struct remote_command cmd = {
       .db = "admin", .body = command, .timeout_ms = 2L * STAGE_OUTAGE_MS, .may_have_run = &sent};
