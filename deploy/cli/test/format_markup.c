@@ -1,15 +1,12 @@
 // Writes the report as JUnit XML and Markdown.
 #include <string.h>
 
+#include "deploy/cli/junit.h"
 #include "deploy/cli/markup.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/reading.h"
 
 enum { URGENT_ISSUES = 8, SHOWN_SITES = 5 };
-
-static const char *xml(const struct report *r, const char *text) {
-  return text_html(r->arena, text);
-}
 
 const char *issue_status(const struct issue *issue) {
   return issue->fails ? "fails the run" : issue->known ? "in the baseline" : "";
@@ -38,7 +35,7 @@ static bool is_junit_failure(const struct report *r, const struct issue *issue) 
   return r->settings->fail_on[0] ? issue->fails : !issue->known;
 }
 
-static void junit_add_issue(const struct report *r, struct buf *out, const struct issue *issue) {
+static void junit_add_issue(const struct report *r, struct junit_suite *suite, const struct issue *issue) {
   struct arena *a = r->arena;
   const struct finding *f = issue->first;
   const char *name =
@@ -46,54 +43,45 @@ static void junit_add_issue(const struct report *r, struct buf *out, const struc
   const char *sites = issue->sites.n && !finding_is_unhandled(f)
                           ? arena_printf(a, "Sent by %s. ", sites_text(a, &issue->sites, SHOWN_SITES))
                           : "";
-  const char *details = xml(r, arena_printf(a, "%s %s Count: %lld. %s%s", f->explanation, f->remedy,
-                                            (long long)issue->count, sites, issue_origin(a, issue)));
-  buf_printf(out, "    <testcase classname=\"shardlet.%s\" name=\"%s\">\n", xml(r, f->kind->name), xml(r, name));
-  if (is_junit_failure(r, issue))
-    buf_printf(out, "      <failure type=\"%s\" message=\"%s\">%s</failure>\n", xml(r, f->kind->name),
-               xml(r, f->explanation), details);
-  else
-    buf_printf(out, "      <skipped message=\"%s\"/>\n      <system-out>%s</system-out>\n",
-               f->known ? "The baseline has this finding." : "This kind does not fail the run.", details);
-  buf_printf(out, "    </testcase>\n");
+  const char *details = arena_printf(a, "%s %s Count: %lld. %s%s", f->explanation, f->remedy, (long long)issue->count,
+                                     sites, issue_origin(a, issue));
+  const char *excuse = f->known ? "The baseline has this finding." : "This kind does not fail the run.";
+  bool fails = is_junit_failure(r, issue);
+  junit_add_case(suite, &(struct junit_case){f->kind->name, name, fails ? f->kind->name : NULL, !fails,
+                                             fails ? f->explanation : excuse, details});
+}
+
+static const char *const *junit_output(const struct report *r) {
+  struct arena *a = r->arena;
+  struct sentences lines = {};
+  const char *const closing[] = {r->errors, r->chaos, r->chaos_advice, r->untested, r->verdict};
+  if (r->incomplete) sentences_add(a, &lines, r->incomplete);
+  if (r->warning) sentences_add(a, &lines, r->warning);
+  sentences_add(a, &lines, arena_printf(a, "%s.", r->headline));
+  for (const char *const *gap = r->gaps; *gap; gap++) sentences_add(a, &lines, *gap);
+  for (const char *const *line = r->of_tests; *line; line++)
+    sentences_add(a, &lines, arena_printf(a, "Not counted: %s", *line));
+  for (const char *const *note = r->notes; *note; note++) sentences_add(a, &lines, *note);
+  for (size_t i = 0; i < sizeof closing / sizeof *closing; i++)
+    if (closing[i]) sentences_add(a, &lines, closing[i]);
+  return sentences_finish(a, &lines);
 }
 
 void format_junit(const struct report *r, struct buf *out) {
-  size_t failures = r->missing != NULL, cases = failures + r->n_issues + (r->incomplete != NULL);
-  for (size_t i = 0; i < r->n_issues; i++) failures += is_junit_failure(r, &r->issues[i]);
-  const char *totals =
-      arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", cases + r->n_collections, failures);
-  buf_printf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"shardlet\" %s>\n", totals);
-  buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, cases - failures);
+  struct junit_suite suite = {r->arena, r->title};
   if (r->missing)
-    buf_printf(out,
-               "    <testcase classname=\"shardlet.records\" name=\"complete records\">\n"
-               "      <failure type=\"missing-records\" message=\"%s\"/>\n    </testcase>\n",
-               xml(r, r->missing));
+    junit_add_case(&suite,
+                   &(struct junit_case){"records", "complete records", "missing-records", .message = r->missing});
   if (r->incomplete)
-    buf_printf(out,
-               "    <testcase classname=\"shardlet.errors\" name=\"untried operations\">\n"
-               "      <skipped message=\"%s\"/>\n    </testcase>\n",
-               xml(r, r->incomplete));
+    junit_add_case(&suite,
+                   &(struct junit_case){"errors", "untried operations", .is_skipped = true, .message = r->incomplete});
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
     const char *summary =
         !r->advises_keys ? "" : arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
-    buf_printf(out, "    <testcase classname=\"shardlet.collections\" name=\"%s\">\n", xml(r, c->ns));
-    buf_printf(out, "      <system-out>%s</system-out>\n    </testcase>\n", xml(r, summary));
+    junit_add_case(&suite, &(struct junit_case){"collections", c->ns, .output = summary});
   }
-  for (size_t i = 0; i < r->n_issues; i++) junit_add_issue(r, out, &r->issues[i]);
-  buf_printf(out, "    <system-out>");
-  if (r->incomplete) buf_printf(out, "%s\n", xml(r, r->incomplete));
-  if (r->warning) buf_printf(out, "%s\n", xml(r, r->warning));
-  buf_printf(out, "%s.\n", r->headline);
-  for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "%s\n", xml(r, *gap));
-  for (const char *const *line = r->of_tests; *line; line++) buf_printf(out, "Not counted: %s\n", xml(r, *line));
-  for (const char *const *note = r->notes; *note; note++) buf_printf(out, "%s\n", xml(r, *note));
-  if (r->errors) buf_printf(out, "%s\n", xml(r, r->errors));
-  if (r->chaos) buf_printf(out, "%s\n", xml(r, r->chaos));
-  if (r->chaos_advice) buf_printf(out, "%s\n", xml(r, r->chaos_advice));
-  if (r->untested) buf_printf(out, "%s\n", xml(r, r->untested));
-  buf_printf(out, "%s</system-out>\n  </testsuite>\n</testsuites>\n", xml(r, r->verdict));
+  for (size_t i = 0; i < r->n_issues; i++) junit_add_issue(r, &suite, &r->issues[i]);
+  junit_finish(&suite, junit_output(r), out);
 }
 
 // --- Markdown ---
