@@ -754,16 +754,22 @@ export interface NoticeEvent extends EventBase {
 
 /** The file of `watch --report FILE.json`. Times are in milliseconds, and points in time count from 1970. */
 export interface GameDayReport {
+  /** `ok` is false if a limit was broken, the command failed, or `--write` could not account for a write. */
+  verdict: { ok: boolean; text: string };
+  /** The limits of `--limit`, one by one, such as "checkout:wait=12s". */
+  limits: string[];
   start: number;
   ms: number;
   mode: ClusterMode;
   /** The replica sets and the routers. The config servers are "config". */
   lanes: string[];
+  /** The totals, in which each call counts once. */
+  applications: ApplicationCost[];
   /** In the order of their start. */
   incidents: Incident[];
-  /** The troubled requests that met no incident. */
-  outside: TroubledRequests;
-  /** The times for which events or requests may be missing. */
+  /** The calls and events that met no incident. */
+  outside: GameDayPeriod;
+  /** The times for which events or calls may be missing. */
   gaps: { start: number; ms: number; text: string }[];
   /** The command's exit code, or 128 plus the number of the signal that killed it. It is missing if no command ran. */
   exitCode?: number;
@@ -773,51 +779,82 @@ export interface GameDayReport {
   writes?: { ok: boolean; acknowledged: number; lost: number; longestMs: number; text: string };
 }
 
-export interface TroubledRequests {
-  /** An application is missing if none of its requests was recorded, which proves nothing for the time of a gap. */
+export interface GameDayPeriod {
+  /** Every application that sent anything during the run. A call counts in each incident that it overlaps. */
   applications: ApplicationCost[];
-  /** Up to five different requests, with the failed and the longest ones first. */
+  /** Up to five different calls, with the failed and the longest ones first. */
   examples: { at: number; text: string }[];
-}
-
-/** A fault, or the faults that began within a second in one lane, with its consequences. */
-export interface Incident extends TroubledRequests {
-  start: number;
-  /** The time until the fault had ended, its daemon served again, and the set had a primary. */
-  ms: number;
-  /** False if no end was observed. `ms` is then a lower bound. */
-  ended: boolean;
-  /** An element of `lanes`, or "" if the incident concerns the whole cluster. */
-  lane: string;
-  /** For example "killed", "paused", "unreachable", "cut", "stall", "delay" or "handover". Later versions may add kinds. */
-  kind: string;
-  /** What was done, and what the cluster did, in sentences. `reaction` can be empty. */
-  fault: string;
-  reaction: string;
-  /** The longest `afterMs` of its elections. */
-  failoverMs?: number;
-  /** The first 60 events. "unknown" means that a condition can no longer be observed. */
-  events: { at: number; kind: string; state: 'holds' | 'ended' | 'unknown'; text: string }[];
+  /**
+   * Up to 60 events. "unknown" means that a condition can no longer be observed. An event with `meanwhile` only happened
+   * during the incident, and nothing shows that the incident caused it.
+   */
+  events: { at: number; kind: string; state: 'holds' | 'ended' | 'unknown'; text: string; meanwhile?: boolean }[];
   omittedEvents?: number;
-  /** Why the counts or the events may be incomplete, in sentences. */
+  /** Why evidence is missing, in sentences. The counts are then lower bounds. */
   gaps?: string;
 }
 
-/** The troubled requests of one application. Each command counts once, so a call that the driver has retried can count twice. */
+/** One fault command, or one failure that no command caused. */
+export interface Incident extends GameDayPeriod {
+  /**
+   * The words as typed, without `shardlet`, `--json` and the options that select the cluster. A command from a driver or a page
+   * gets the equivalent words. It is missing if no command of this run caused the incident.
+   */
+  command?: string;
+  /** The time of the command. For a hold, it is the time at which it caught an operation. */
+  start: number;
+  /** The time until the fault had ended, its daemons served again, and a primary among them had a successor. */
+  ms: number;
+  /** False if no end was observed. `ms` is then a lower bound. */
+  ended: boolean;
+  /** An element of `lanes`, or "" if the incident concerns several. */
+  lane: string;
+  /** For example "killed", "paused", "unreachable", "cut", "stall", "delay", "restart" or "handover". Later versions may add kinds. */
+  kind: string;
+  /** What was done, in a sentence. */
+  fault: string;
+  /** The elections that replaced one of its daemons as the primary, in sentences, or "". */
+  reaction: string;
+  /** The longest `afterMs` of those elections. */
+  failoverMs?: number;
+}
+
+/** The longest times in which an application completed nothing. A kind is missing if it had no such call in the whole run. */
+export interface Silences {
+  reads?: number;
+  writes?: number;
+  events?: number;
+  /** Only for an application that had none of the other kinds. */
+  commands?: number;
+}
+
+/** The calls of one application. A call is one operation of a driver with all its retries. */
 export interface ApplicationCost {
   /** The appName, or "". The applications after the first 50 share one entry. */
   app: string;
-  /** These succeeded after 100 ms or more, or after the router had retried them because of a failure. */
+  calls: number;
+  /** These succeeded after 100 ms or more, or after a retry. */
   waited: number;
-  /** These got an error, or their connection closed. */
+  /** Their last attempt got an error other than an own error, or its connection closed. */
   failed: number;
+  /** These had several attempts, with any outcome. */
+  retried: number;
+  /** These got an error that a healthy cluster would also give, such as DuplicateKey. */
+  ownErrors: number;
   /** These were still waiting when their daemon was last seen. */
   unfinished: number;
   /** The failed and unfinished writes for which no record shows whether, or how far, they were applied. */
   inDoubt: number;
+  /** The longest call, from its first attempt on. It includes the unfinished ones. */
   longestMs: number;
-  /** The names of the errors, or "connection closed". */
+  silentMs: Silences;
+  /** The names of the failed calls' errors, or "connection closed". */
   errors: string[];
+  ownErrorNames: string[];
+  /** The limits that these figures exceed, such as "wait=12s". The totals are not judged. */
+  exceeded?: string[];
+  /** The figures in the report of `--compare`. */
+  before?: Partial<Pick<ApplicationCost, 'calls' | 'failed' | 'retried' | 'inDoubt' | 'longestMs' | 'silentMs'>>;
 }
 
 // --- Requests ---

@@ -69,7 +69,7 @@ static const char **read_paths(const struct command_line *line, const char *name
 
 [[nodiscard]] static bool read_outputs(const struct command_line *line, struct outputs *outputs, struct error *err) {
   *outputs = (struct outputs){.as_json = options_has(line->options, "json")};
-  if (!report_check_extensions(line, err)) return false;
+  if (!report_check_extensions(line, false, err)) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "script", s));) {
     if (!output_file_read(line->arena, s, &outputs->script, err)) return false;
   }

@@ -29,8 +29,8 @@ struct report_settings {
 // Reads an option that names a file, and checks that the file can be written.
 [[nodiscard]] bool output_file_read(struct arena *a, const struct setting *s, struct output_file *file,
                                     struct error *err);
-// Checks that each --report names a JSON, Markdown or HTML file, for the commands that have no other format.
-[[nodiscard]] bool report_check_extensions(const struct command_line *line, struct error *err);
+// Checks that each --report names a JSON, Markdown or HTML file, or JUnit XML if the command has that format.
+[[nodiscard]] bool report_check_extensions(const struct command_line *line, bool has_junit, struct error *err);
 [[nodiscard]] bool report_settings_read(const struct command_line *line, struct report_settings *s, struct error *err);
 bool report_settings_fails_on(const struct report_settings *s, const char *kind);
 

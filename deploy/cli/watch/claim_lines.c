@@ -57,5 +57,5 @@ void claim_lines_print(struct claim_lines *l, int64_t now_ms) {
   for (size_t i = 0; i < due.n; i++) print_claim(a, l, due.items[i]);
   for (size_t i = 0; l->record && i < due.n; i++)
     run_record_claim(l->record, due.items[i], l->evidence->clock_offset_ms);
-  if (l->record) run_record_evidence(l->record, l->evidence, claim_log_current(l->log), clock_wall_ms());
+  if (l->record) run_record_evidence(l->record, l->evidence, clock_wall_ms());
 }

@@ -4,7 +4,7 @@
 
 #include "common/tools/observer/claim_log.h"
 #include "deploy/cli/watch/output.h"
-#include "deploy/cli/watch/report/report.h"
+#include "deploy/cli/watch/report/record.h"
 
 struct claim_lines {
   const struct evidence *evidence;

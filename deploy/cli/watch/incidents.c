@@ -20,6 +20,11 @@ static bool is_new(struct incidents *x, const char *identity, int64_t time_ms) {
   return true;
 }
 
+static void report(const struct incidents *x, const char *event, const bson_t *fields, const char *text) {
+  output_event(&x->dated, event, fields, "%s", text);
+  if (x->record) run_record_event(x->record, x->dated.at_ms, event, text);
+}
+
 // --- stale versions ---
 
 void incidents_flush(struct incidents *x) {
@@ -102,7 +107,7 @@ static void report_migration(struct incidents *x, struct arena *a, const bson_t 
                         duration_text(a, blocked_ms), attempts->count > 1 ? " in the last attempt" : "");
   if (ok) BSON_APPEND_INT64(fields, "blockedMs", blocked_ms);
   if (ok) attempts->count = 0;
-  output_event(&x->dated, "migration", fields, "%s", text);
+  report(x, "migration", fields, text);
 }
 
 static const char *key_text(struct arena *a, const bson_t *details, const char *field) {
@@ -141,13 +146,13 @@ static void report_change(struct incidents *x, struct arena *a, const bson_t *ev
   const char *text = catalog_text(a, event, details);
   if (!text || (x->own_database && !strncmp(ns, x->own_database, strlen(x->own_database)))) return;
   bson_t *fields = ARENA_BCON(a, "ns", BCON_UTF8(ns), "what", BCON_UTF8(what));
-  output_event(&x->dated, "catalog", fields, "%s", text);
+  report(x, "catalog", fields, text);
 }
 
 static void report_chaos(const struct incidents *x, struct arena *a, const bson_t *event) {
   const char *action = doc_str(event, "action", ""), *target = doc_str(event, "target", "");
   bson_t *fields = ARENA_BCON(a, "action", BCON_UTF8(action), "target", BCON_UTF8(target));
-  output_event(&x->dated, "chaos", fields, "The fault '%s' was injected on %s.", action, target);
+  report(x, "chaos", fields, arena_printf(a, "The fault '%s' was injected on %s.", action, target));
 }
 
 void incidents_report(struct incidents *x, const bson_t *event) {

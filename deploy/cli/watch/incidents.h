@@ -4,14 +4,16 @@
 
 #include "deploy/cli/watch/feed.h"
 #include "deploy/cli/watch/output.h"
+#include "deploy/cli/watch/report/record.h"
 
 enum { REMEMBERED_INCIDENTS = 4096, HELD_LINES = 8, TRACKED_MIGRATIONS = 64 };
 
 struct incidents {
   const struct feed *feed;
   const struct output *out;
-  struct output dated;      // internal: `out` with the time of the current incident
-  const char *own_database; // that of --write, whose creation and removal are not reported; NULL = none
+  struct run_record *record; // also receives the migrations and other changes, and may be NULL
+  struct output dated;       // internal: `out` with the time of the current incident
+  const char *own_database;  // that of --write, whose creation and removal are not reported; NULL = none
   struct {
     uint64_t hash;
     int64_t time_ms;

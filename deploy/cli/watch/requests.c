@@ -273,12 +273,14 @@ int command_requests(const char *name, struct command_line *line) {
 
 // --- the event ---
 
-bool request_is_cleanup(const bson_t *request) {
+// Returns true if a driver has aborted a transaction that its own error had already ended.
+static bool request_is_cleanup(const bson_t *request) {
   return doc_i64(request, "code", 0) == ERR_NoSuchTransaction &&
          !strcmp(doc_str(request, "command", ""), "abortTransaction");
 }
 
-bool request_only_awaits(const bson_t *request) {
+// Returns true if a cursor has only waited for new data. An idle shard is expected to hold back a change stream.
+static bool request_only_awaits(const bson_t *request) {
   bson_t cause;
   return doc_bool(request, "awaits", false) &&
          (!doc_doc(request, "cause", &cause) || !strcmp(doc_str(&cause, "for", ""), "idleShard"));
@@ -294,8 +296,9 @@ static bool deserves_line(const bson_t *request) {
   return BSON_MAX(doc_i64(request, "ms", 0), doc_i64(request, "longestMs", 0)) >= HANG_MS;
 }
 
-// The records of one burst repeat their predecessor's count.
-int64_t request_count_new(struct arena *a, struct map *bursts, const bson_t *request) {
+// Returns the number of requests that the record adds to the earlier ones. The records of one burst repeat their
+// predecessor's count, which the map keeps.
+static int64_t request_count_new(struct arena *a, struct map *bursts, const bson_t *request) {
   int64_t total = 1 + doc_i64(request, "omitted", 0);
   if (!doc_has(request, "burst")) return total;
   const char *key = arena_printf(a, "%.8s %lld", doc_str(request, "id", ""), (long long)doc_i64(request, "burst", 0));

@@ -25,7 +25,11 @@ static const struct option watch_options[] = {
     STRING("writeConcern", "W",
            "Write concern of --write: majority (default) or 1. On a cluster with --rollbacks, a failover can roll back "
            "writes with 1."),
-    LIST("report", "FILE", "Write the incidents to this .html, .md or .json file."),
+    LIST("limit", "LIMITS",
+         "Exit with 1 if an application exceeds a limit, as in checkout:failed=0,wait=12s. The limits are failed, "
+         "inDoubt, wait and silence. May be repeated."),
+    LIST("report", "FILE", "Write the report of a game day to this .html, .md, .json or .xml (JUnit) file."),
+    STRING("compare", "FILE", "Show the figures of this earlier .json report beside the new ones."),
     NUMBER("page", "PORT", 0, 65535, "Serve the live view of a plain replica set on this port. 0 finds a free port."),
     FLAG("liveViewForwarded", "Serve the page of --page on all addresses, as a container needs."),
     {0},
@@ -94,13 +98,23 @@ static void on_event(void *ctx, const bson_t *event) {
   struct watch *w = ctx;
   if (w->writer) w->incidents.own_database = watch_writer_database(w->writer);
   if (!w->stopped_ms) incidents_report(&w->incidents, event);
+  if (w->recorder) run_record_command(w->game_day.record, event, w->feed.evidence->clock_offset_ms);
+}
+
+static void on_launcher_event(void *ctx, const char *, const bson_t *event) {
+  struct watch *w = ctx;
+  if (w->recorder) run_record_command(w->game_day.record, event, w->feed.evidence->clock_offset_ms);
 }
 
 // Reads the launcher's records directly, so that a fault gets its line even if no router responds. The path of a socket is
 // limited to about 100 bytes, so the directory is named by its descriptor.
 static void print_claims(struct operation *op, void *ctx) {
   struct watch *w = ctx;
-  struct observer own = {.loop = op->loop, .evidence = w->feed.evidence, .keyframe = &(uint64_t){1}};
+  struct observer own = {.loop = op->loop,
+                         .evidence = w->feed.evidence,
+                         .keyframe = &(uint64_t){1},
+                         .publish = on_launcher_event,
+                         .ctx = w};
   struct launcher_feed launcher = {0};
   do {
     arena_reset(op->arena);
@@ -219,7 +233,7 @@ static void follow_requests(struct operation *op, void *ctx) {
 static void follow(struct operation *op, struct watch *w) {
   struct error err;
   if (w->game_day.is_wanted) {
-    w->lines.record = w->game_day.record = run_record_new(w->feed.arena, clock_wall_ms());
+    w->incidents.record = w->lines.record = w->game_day.record = run_record_new(w->feed.arena, clock_wall_ms());
     w->recorder = operation_start(op->loop, "watchGameDay", record_game_day, w);
   }
   leave_minority(op, w);
