@@ -5,14 +5,30 @@ import { start } from './program.mjs';
 import { until } from './wait.mjs';
 
 export const example = `${root}/deploy/examples/game-day`;
+export const exampleLimit = 'checkout:wait=3s,silence=20s';
 
-// A call takes longer for the service than for the router, especially on a busy machine. Only the calls that the faults must
-// have delayed are therefore compared, which are those of a second or more.
-const LONG_MS = 1000;
+/** Checks that the report has the script's faults, that it agrees with the service's log, and that only the repaired service passes. */
+export function checkExampleReport(report, log, repaired) {
+  const calls = log.split('\n').filter(line => line.startsWith('{')).map(line => JSON.parse(line)), context = JSON.stringify({ report, calls });
+  const injected = report.incidents.filter(({ command }) => command);
+  assert.deepEqual(injected.map(({ command, lane, ended }) => `${command.replace(/ --for .*/, '')}: ${lane} ${ended}`),
+    ['kill sh1-primary: sh1 true', 'pause sh2-primary: sh2 true', 'stall sh1-primary: sh1 true', 'delay sh2 300ms: sh2 true'], context);
+  assert.deepEqual(injected.map(({ reaction }) => reaction.includes('became the primary')), [true, true, false, false], context);
+  assert.equal(report.verdict.ok, repaired, context);
+  assert.deepEqual(injected[2].applications.find(({ app }) => app === 'checkout').exceeded, repaired ? undefined : ['wait=3s'], context);
+  for (const total of report.applications.filter(({ app }) => app)) {
+    const own = calls.filter(call => call.app === total.app && call.start + call.ms >= report.start && call.start <= report.start + report.ms);
+    // A call can also time out in the driver before it has reached a router.
+    assert.ok(total.failed <= own.filter(call => call.error).length, `the errors of ${total.app}: ${context}`);
+    // A call takes longer for the service than for the router, especially on a busy machine.
+    const longestMs = Math.max(...own.map(call => call.ms));
+    assert.ok(total.longestMs > longestMs / 3 && total.longestMs < longestMs + 1000, `the waits of ${total.app}: ${context}`);
+  }
+}
 
 /** Runs play(), which returns a GameDayReport, while the service runs. */
-export async function checkGameDay(uri, play) {
-  const service = start(process.execPath, [`${example}/service.js`], { env: { MONGODB_URI: uri, NODE_PATH: `${root}/tests/node_modules` } });
+export async function checkGameDay(uri, repaired, play) {
+  const service = start(process.execPath, [`${example}/service.js`, ...repaired ? ['--repaired'] : []], { env: { MONGODB_URI: uri, NODE_PATH: `${root}/tests/node_modules` } });
   let report;
   try {
     await until(() => service.output.stderr, 'the start of the service');
@@ -21,25 +37,6 @@ export async function checkGameDay(uri, play) {
   } finally {
     service.child.kill();
   }
-  const calls = (await service.done).stdout.trim().split('\n').map(line => JSON.parse(line)), context = JSON.stringify({ report, calls });
-  const injected = report.incidents.filter(({ kind }) => ['killed', 'paused', 'stall', 'delay'].includes(kind));
-  assert.deepEqual(injected.map(({ kind, lane, ended }) => `${kind} ${lane} ${ended}`), ['killed sh1 true', 'paused sh2 true', 'stall sh1 true', 'delay sh2 true'], context);
-  assert.deepEqual(injected.map(({ reaction }) => reaction.includes('became the primary')), [true, true, false, false], context);
-  for (const app of ['checkout', 'shipping']) {
-    const costs = part => part.applications.filter(cost => cost.app === app), all = [report.outside, ...report.incidents].flatMap(costs);
-    const own = calls.filter(call => call.app === app && call.start + call.ms >= report.start && call.start <= report.start + report.ms);
-    const sum = field => all.reduce((n, cost) => n + cost[field], 0), errors = own.filter(call => call.error).length;
-    // The driver retries an insert, so the service need not see its failure.
-    assert.ok(app === 'shipping' ? sum('failed') === errors : sum('failed') >= errors, `the errors of ${app}: ${context}`);
-    // The service logs no call below 100 ms, but the report also counts the one that a quick failover has caught.
-    assert.ok(sum('waited') + sum('unfinished') <= own.length + sum('failed') + injected.length, `the waits of ${app}: ${context}`);
-    for (const incident of injected) {
-      const during = own.filter(call => call.start + call.ms > incident.start && call.start < incident.start + incident.ms);
-      const logged = Math.max(0, ...during.map(call => call.ms)), reported = costs(incident)[0]?.longestMs ?? 0;
-      assert.ok(logged < LONG_MS || reported > logged / 3, `${app} waited ${logged} ms in ${incident.kind}: ${context}`);
-      assert.ok(reported <= Math.max(100, ...own.map(call => call.ms + 1)), `${app} never waited ${reported} ms: ${context}`);
-      assert.ok(reported >= 300 || !['stall', 'delay'].includes(incident.kind), `${app} met no ${incident.kind}: ${context}`);
-    }
-  }
+  checkExampleReport(report, (await service.done).stdout, repaired);
   return report;
 }

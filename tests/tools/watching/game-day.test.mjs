@@ -1,13 +1,14 @@
-// `shardlet watch --report FILE -- COMMAND`. tests/unit/deploy/cli/test_game_day.c has the rules of the incidents.
+// `shardlet watch --report FILE -- COMMAND`. tests/unit/deploy/cli/test_game_day.c has the rules of the rows and of the verdict.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly, quickOr, quickToo } from '../../support/environment.mjs';
 import { startWithoutLauncher } from '../../support/fault-commands.mjs';
-import { checkGameDay, example } from '../../support/game-day.mjs';
-import { expectExit, program, read, shardlet, start, work } from '../../support/program.mjs';
+import { checkExampleReport, checkGameDay, example, exampleLimit } from '../../support/game-day.mjs';
+import { expectExit, program, read, shardlet, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
 
 // `make test` does not install the packages that validate a format.
@@ -20,10 +21,17 @@ async function launch(t, options) {
   return { cluster, watch: ['watch', '--port', cluster.port] };
 }
 
-test('a bad path or command fails before the run', quickToo(), async () => {
+test('a bad option or command fails before the run', quickToo(), async () => {
+  write('other.json', '{"findings": []}');
+  write('old.json', '{"incidents": [], "outside": {}}');
   for (const [words, code, message] of [
     ['--report missing/day.html -- touch ran', 2, /--report: cannot write missing\/day.html/],
-    ['--report day.xml -- touch ran', 2, /must end with .json, .md or .html/],
+    ['--report day.sarif -- touch ran', 2, /must end with .json, .xml, .md or .html/],
+    ['--limit shop:wait=12 -- touch ran', 2, /--limit: 'wait=12' needs a time/],
+    ['--compare missing.json -- touch ran', 2, /--compare: cannot read missing.json/],
+    [`--compare ${write('empty.json', '')} -- touch ran`, 2, /is no JSON report of a game day/],
+    ['--compare other.json -- touch ran', 2, /is no JSON report of a game day/],
+    ['--compare old.json -- touch ran', 2, /is from an older version/],
     ['touch ran', 2, /Put -- before the command/],
     ['-- ./missing.sh', 127, /'.\/missing.sh' was not found/],
     ['--data missing -- touch ran', 1, /No cluster runs/],
@@ -50,10 +58,38 @@ test('the report outlives a router, and keeps its requests', quickToo(), async t
   const [{ code, stdout }] = await Promise.all([run.done, insert]), { incidents, gaps, exitCode, mode } = reportIn('day.json');
   assert.deepEqual([code, exitCode, mode], [3, 3, 'default']);
   assert.deepEqual(incidents.map(({ kind, lane, ended }) => [kind, lane, ended]), [['stall', 'sh1', true], ['killed', 'mongos-1', false]]);
+  assert.deepEqual(incidents.map(({ command }) => command), ['stall sh1', 'kill mongos-1']);
   assert.partialDeepStrictEqual(incidents[0].applications, [{ app: '<shop>', unfinished: 1, inDoubt: 1 }]);
   assert.ok(gaps.some(gap => gap.text.includes('mongos-1')));
-  assert.match(stdout, /<shop>: 1 request had no reply[^]*Incomplete: [^]*written to day.html/);
-  for (const file of ['day.md', 'day.html']) assert.match(read(file), /&lt;shop&gt;: 1 request had no reply/);
+  assert.match(stdout, /FAILED: The command exited with 3[^]*stall sh1 +<shop> .*1 in doubt[^]*Gap at [^]*written to day.html/);
+  for (const file of ['day.md', 'day.html']) assert.match(read(file), /&lt;shop&gt;: .*1 call had no reply/);
+});
+
+test('limits decide the exit code, and an earlier report is compared', async t => {
+  const { cluster, watch } = await launch(t, { shards: 0, members: 1 });
+  write('load.mjs', `await using client = new (await import('mongodb')).MongoClient('${cluster.uri}', { appName: 'shop' });
+    await client.db('admin').command({ shardletFault: 'stall', what: 'rs0', for: 60000 });
+    await client.db('shop').collection('orders').insertOne({}, { maxTimeMS: 200 }).catch(() => {});
+    await client.db('admin').command({ shardletFault: 'continue' });`);
+  const play = (code, ...options) => expectExit(code, [...watch, '--report=gate.json', '--report=gate.xml', ...options, '--', process.execPath, 'load.mjs']);
+  assert.match(await play(1, '--limit=shop:failed=0'), /FAILED: shop exceeded a limit in 1 of 1 fault[^]*stall rs0 --for 60s +shop .*over failed=0/);
+  assert.match(read('gate.xml'), /"shardlet.game-day.shop" name="1. stall rs0 --for 60s">\s*<failure/);
+  await play(0, '--limit=failed=1', '--compare=gate.json');
+  assert.partialDeepStrictEqual(reportIn('gate.json'), { verdict: { ok: true }, incidents: [{ applications: [{ failed: 1, before: { failed: 1 } }] }] });
+  assert.doesNotMatch(read('gate.xml'), /<failure/);
+});
+
+test('without a launcher, a command keeps its row although it kills the daemons that have run it', async t => {
+  const { uri } = await startWithoutLauncher(t, { routers: 2 });
+  const script = `shardlet cut --uri=${uri} mongos --from 'app:a b' --json --for 1ms; shardlet kill nobody --for 1s
+    shardlet kill cfg --for 1ms; shardlet kill mongos --for 1ms --uri ${uri}; sleep 1; until shardlet status; do sleep 0.2; done; until [ -e seen ]; do sleep 0.1; done`;
+  const run = start(program, ['watch', '--uri', uri, '--report=all.json', '--', 'sh', '-c', script]);
+  t.after(() => run.child.kill('SIGKILL'));
+  await until(() => /connection was lost/.test(run.output.stdout), 'the return of a router');
+  write('seen', '');
+  await run.done;
+  assert.deepEqual(reportIn('all.json').incidents.flatMap(({ command }) => command ?? []),
+    ["cut mongos --from 'app:a b' --for 1ms", 'kill cfg --for 1ms', 'kill mongos --for 1ms']);
 });
 
 test('each way to end a run gives a report', async t => {
@@ -105,20 +141,31 @@ test('a lost write overrides the exit code of the command', async t => {
   assert.ok(reportIn('lost.json').writes.lost > 0);
 });
 
-async function playExample(watch, env) {
-  await expectExit(0, [...watch, '--report=example.json', '--', `${example}/game-day.sh`], env);
-  return reportIn('example.json');
-}
+const manual = fs.readFileSync(`${example}/../../docs/watching.md`, 'utf8');
+
+test('the manual shows the script of the example', quickToo(), () => {
+  assert.ok(manual.includes(fs.readFileSync(`${example}/ci.sh`, 'utf8').split('\n').slice(2).join('\n')));
+});
 
 for (const [mode, seconds] of [['default', '5'], ['realistic', '15']]) {
-  test(`the example agrees with its service in ${mode} mode`, longOnly(), async t => {
-    const { cluster, watch } = await launch(t, { members: 3, routers: 2, realistic: mode === 'realistic', waitsForElections: true });
-    assert.equal((await checkGameDay(cluster.uri, () => playExample(watch, { FAULT_SECONDS: seconds }))).mode, mode);
-  });
+  for (const repaired of [false, true]) {
+    test(`the CI recipe ${repaired ? 'passes the repaired' : 'fails the faulty'} service in ${mode} mode`, longOnly(), async () => {
+      const [, recipe] = manual.match(/run: npx shardlet (test .* ci\.sh)/), folder = `${mode}-${repaired}`;
+      fs.cpSync(example, `${work}/${folder}`, { recursive: true });
+      const env = { FAULT_SECONDS: seconds, SHARDLET_REALISTIC: String(mode === 'realistic'), PATH: `${path.dirname(program)}:${process.env.PATH}` };
+      const { code, stdout, stderr } = await start(program, [...recipe.split(' '), ...repaired ? ['--repaired'] : []], { cwd: `${work}/${folder}`, env }).done;
+      assert.equal(code, repaired ? 0 : 1, stdout + stderr);
+      assert.equal(reportIn(`${folder}/day.json`).mode, mode);
+      checkExampleReport(reportIn(`${folder}/day.json`), read(`${folder}/service.log`), repaired);
+    });
+  }
 }
 
-test('the example has the same incidents without a launcher', longOnly(), async t => {
+test('the example has the same rows without a launcher', longOnly(), async t => {
   process.env.SHARDLET_SELF_RESTART = '1'; // as in compose.yaml
   const { uri } = await startWithoutLauncher(t, { shards: 2, members: 3, waitsForElections: true });
-  await checkGameDay(uri, () => playExample(['watch', '--uri', uri]));
+  await checkGameDay(uri, false, async () => {
+    await expectExit(1, ['watch', '--uri', uri, '--limit', exampleLimit, '--report=example.json', '--', `${example}/game-day.sh`]);
+    return reportIn('example.json');
+  });
 });

@@ -88,7 +88,7 @@ async function checkMembers() {
   await compose('down -v');
 }
 
-/** Runs the manual's command for a game day, in the default and in the realistic mode. */
+/** Runs the manual's command for a game day with both versions of the service, in the default and in the realistic mode. */
 export async function checkGameDays() {
   const [documented] = fs.readFileSync(`${deploy}/docs/watching.md`, 'utf8').match(/docker compose run .*game-day\.sh/);
   const folder = `${deploy}/examples/game-day`, uri = `mongodb://127.0.0.1:${port},127.0.0.1:${port + 1}/`;
@@ -96,11 +96,13 @@ export async function checkGameDays() {
     writeSettings({ REALISTIC: Number(mode === 'realistic') });
     await run('docker compose up -d --wait');
     await untilHealthy();
-    const report = await checkGameDay(uri, async () => {
-      console.log(await run(documented.replace('--rm', `$& -e FAULT_SECONDS=${seconds}`).replace('--report', '--report day.json $&')));
-      return JSON.parse(fs.readFileSync(`${folder}/day.json`, 'utf8'));
-    });
-    assert.equal(report.mode, mode);
+    for (const repaired of [false, true]) {
+      const report = await checkGameDay(uri, repaired, async () => {
+        console.log(await run(documented.replace('--rm', `$& -e FAULT_SECONDS=${seconds}`).replace('--report', '--report day.json $&'), { fails: !repaired }));
+        return JSON.parse(fs.readFileSync(`${folder}/day.json`, 'utf8'));
+      });
+      assert.equal(report.mode, mode);
+    }
     assert.equal(fs.statSync(`${folder}/day.html`).uid, process.getuid());
     removeCluster();
   }
