@@ -235,18 +235,21 @@ static void follow_stories(struct operation *op, void *calls) {
   c->n_running--;
 }
 
-static bool lacks_primary(const struct feed *f) {
-  const struct evidence *e = f->evidence;
-  for (size_t i = 0; f->plain && i < e->n; i++)
-    if (evidence_starts_set(e, i) && !evidence_primary(e, e->daemons[i]->set)) return true;
-  return false;
+static const struct daemon_state *primary_of(const struct evidence *e) {
+  for (size_t i = 0; i < e->n; i++)
+    if (evidence_starts_set(e, i)) return evidence_primary(e, e->daemons[i]->set);
+  return NULL;
 }
 
+// A handover can pass between two probes, but a driver may need much longer to find the new primary.
 static void follow_cluster(struct operation *op, void *calls) {
   struct calls *c = calls;
+  const struct daemon_state *primary = primary_of(c->feed->evidence);
   for (int64_t since_us = clock_mono_us(); op_sleep(op, FETCH_MS, NULL) && !op->killed; since_us = clock_mono_us()) {
+    const struct daemon_state *former = primary;
     add_new_sources(c, op->loop);
-    if (lacks_primary(c->feed))
+    primary = primary_of(c->feed->evidence);
+    if (c->feed->plain && (!primary || primary != former))
       call_tally_gap(c->tally, since_us, clock_mono_us(),
                      "The replica set had no primary, so calls that gave up while looking for one are missing.");
   }
