@@ -1,0 +1,116 @@
+// Real clients log their own calls during a game day, and the report must agree with their logs. The clients in calls/ start when
+// the file `begun` appears, stop at `ending`, and then write their logs. tests/unit/deploy/cli/test_calls.c has the single rules.
+//
+// SEED selects the first day and DAYS their number: SEED=1 DAYS=60 make test T=watching/calls CASE='^seed'
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { launchCluster } from '../../support/cluster.mjs';
+import { longOnly, seed } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
+import { startWithoutLauncher } from '../../support/fault-commands.mjs';
+import { program, start, work } from '../../support/program.mjs';
+import { randomNumbers } from '../../support/random.mjs';
+import { newCluster } from '../../support/replica-set.mjs';
+import { until } from '../../support/wait.mjs';
+import { administer, pool } from '../../support/wire.mjs';
+import { disagreements } from './calls/compare.mjs';
+
+const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
+const CLIENTS = { node: [process.execPath, 'client.mjs'], ...python && { python: [python, 'client.py'] } };
+
+/** Returns the cluster's URI, and the options with which `watch` finds it. */
+async function startDaemons(t, { plain, realistic, launcher }) {
+  const members = 3;
+  if (launcher) {
+    const cluster = await launchCluster({ ...plain ? { shards: 0 } : { shards: 1, routers: 2 }, members, realistic, waitsForElections: true });
+    t.after(() => cluster.stop());
+    return { uri: cluster.uri, selection: ['--port', cluster.port] };
+  }
+  process.env.SHARDLET_SELF_RESTART = '1'; // as in compose.yaml
+  t.after(() => delete process.env.SHARDLET_SELF_RESTART);
+  const argv = ['--setParameter', 'enableTestCommands=1', '--setParameter', `realisticFailures=${Number(realistic)}`];
+  const startSet = async () => `mongodb://${(await Object.assign(newCluster(t), { argv }).replicaSet('shardd', 'rs0', members)).members.map(m => m.hostPort)}/?replicaSet=rs0`;
+  const uri = plain ? await startSet() : (await startWithoutLauncher(t, { members, routers: 2, argv, waitsForElections: true })).uri;
+  return { uri, selection: ['--uri', uri] };
+}
+
+/** Plays a game day whose script is `faults`, and returns its report and the clients' logs. */
+async function play(t, { uri, selection }, faults, clients) {
+  const cwd = fs.mkdtempSync(path.join(work, 'day-')), file = name => path.join(cwd, name);
+  const runs = clients.map(name => start(CLIENTS[name][0], [path.join(import.meta.dirname, 'calls', CLIENTS[name][1]), uri], { cwd }));
+  t.after(() => runs.forEach(run => run.child.kill('SIGKILL')));
+  await until(() => runs.every(run => run.output.stdout || run.child.exitCode !== null), 'the clients are ready');
+  const script = `: >begun; sleep 1; ${faults}; : >ending; until [ -e done ]; do sleep 0.2; done`;
+  const watch = start(program, ['watch', ...selection, '--report=day.json', '--', 'sh', '-c', script], { cwd });
+  t.after(() => watch.child.kill('SIGKILL'));
+  const results = await Promise.race([Promise.all(runs.map(run => run.done)), watch.done.then(({ stderr }) => assert.fail(stderr))]);
+  fs.writeFileSync(file('done'), '');
+  const { code, stdout, stderr } = await watch.done;
+  fs.writeFileSync(file('watch.txt'), stdout + stderr);
+  for (const result of [...results, { code, stderr }]) assert.equal(result.code, 0, result.stderr);
+  const read = name => JSON.parse(fs.readFileSync(file(`${name}.json`), 'utf8'));
+  const report = read('day'), log = clients.flatMap(read);
+  assert.deepEqual([...disagreements(report, log)], [], `${faults}\nThe report and the logs are in ${cwd}.`);
+  const sum = name => report.applications.reduce((total, app) => total + app[name], 0);
+  t.diagnostic(`${sum('calls')} of ${log.length} calls, ${sum('failed')} failed, ${sum('retried')} retried, ${report.gaps.length} gaps`);
+  return { report, log };
+}
+
+// The fail point makes the driver retry at once, so that each rule is needed on a machine of any speed.
+test('the report joins the retries of each kind of call', async t => {
+  const { uri } = await startWithoutLauncher(t, {}), { host } = new URL(uri), steps = path.join(work, 'steps');
+  const failures = [['insert', 'default'], ['find', 'default'], ['update', 'withTransaction'], ['commitTransaction', 'withTransaction'], ['getMore', 'stream'], ['insert', 'retryWrites']];
+  const causeFailures = async () => {
+    await until(() => fs.existsSync(steps), 'the script');
+    for (const [command, app] of failures) {
+      const data = { failCommands: [command], appName: `node-${app}`, closeConnection: true };
+      await (await failPoint({ host }, 'failCommand', data, { times: 1 })).reached();
+    }
+    fs.rmSync(steps);
+  };
+  const script = `: >${steps}; while [ -e ${steps} ]; do sleep 0.1; done; shardlet stall sh1 --for 2s; sleep 2.5`;
+  const [{ report }] = await Promise.all([play(t, { uri, selection: ['--uri', uri] }, script, ['node']), causeFailures()]);
+  const of = name => report.applications.find(({ app }) => app === `node-${name}`);
+  assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 1 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
+  assert.deepEqual(['default', 'withTransaction', 'stream', 'duplicate'].map(name => of(name).failed), [0, 0, 0, 0]);
+});
+
+test('a daemon tells a limited number of applications apart', async t => {
+  const { members: [{ hostPort: host }] } = await newCluster(t).replicaSet('shardd', 'rs0', 1);
+  const { log, next } = await administer(host, { _shardletAttempts: 1 });
+  for (let i = 0; i < 260; i++) {
+    const ask = pool(host);
+    await ask({ hello: 1, client: { application: { name: `app ${i}` }, driver: { name: 'test', version: '1' }, os: { type: 'Linux' } }, $db: 'admin' });
+    await ask({ ping: 1, $db: 'admin' });
+    await administer(host, { _shardletAttempts: 1 }); // The log would end without a reader.
+  }
+  const { applications, ended } = await administer(host, { _shardletAttempts: 1, log, next });
+  assert.deepEqual([applications.length, ended.length()], [255, 260 * 64]);
+});
+
+function planDay(number) {
+  const random = randomNumbers(number), pick = list => list[Math.floor(random() * list.length)];
+  // Eight consecutive seeds cover all kinds of cluster.
+  const daemons = { plain: Boolean(number & 1), launcher: !(number & 2), realistic: Boolean(number & 4) };
+  const set = daemons.plain ? 'rs0' : 'sh1', front = daemons.plain ? 'rs0-primary' : daemons.launcher ? 'mongos-1' : 'mongos';
+  const faults = Array.from({ length: 2 }, () => {
+    const words = pick([
+      `kill ${set}-primary`, `pause ${set}-primary`, `stall ${set}-primary`, `cut ${set}-primary`, `delay ${set}-primary 600ms`, `step-down ${set}`,
+      `kill ${front}`, `pause ${front}`, `cut ${front} --from clients`, `cut ${front} --from clients --close`,
+    ]);
+    const seconds = words.startsWith('step-down') ? 0 : 2 + Math.floor(random() * 4);
+    return `shardlet ${words}${seconds ? ` --for ${seconds}s` : ''}; sleep ${seconds + 3}`;
+  });
+  return { daemons, faults: faults.join('; ') };
+}
+
+for (let number = seed(), end = number + Number(process.env.DAYS ?? 2); number < end; number++) {
+  test(`seed ${number}: the report agrees with the clients' logs`, longOnly(), async t => {
+    const { daemons, faults } = planDay(number);
+    t.diagnostic(`${JSON.stringify(daemons)} ${faults}`);
+    await play(t, await startDaemons(t, daemons), faults, Object.keys(CLIENTS));
+  });
+}

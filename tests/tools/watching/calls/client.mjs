@@ -1,0 +1,82 @@
+// Runs several applications against the URI of its argument, and logs each of their calls. calls.test.mjs describes the files.
+import fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
+
+const PAUSE_MS = 150, log = [], clients = [];
+
+function connect(name, options) {
+  const app = `node-${name}`, client = new MongoClient(process.argv[2], { appName: app, monitorCommands: true, ...options });
+  const state = { app, client, orders: client.db('shop').collection(app), sent: [] };
+  client.on('commandStarted', ({ commandName, command }) => state.sent.push(command.startTransaction ? 'start' : commandName));
+  clients.push(client);
+  return state;
+}
+
+const count = (names, name) => names.filter(one => one === name).length;
+const attemptsOf = sent => sent.includes('start') ? count(sent, 'start') + Math.max(count(sent, 'commitTransaction') - 1, 0) : sent.length;
+
+async function repeat(state, calls) {
+  for (let i = 0; !fs.existsSync('ending'); i++, await sleep(PAUSE_MS)) {
+    const [kind, call] = calls[i % calls.length], start = Date.now();
+    state.sent = [];
+    const error = await call(state).then(() => undefined, failure => failure.code === 11000 ? 'own' : failure.codeName ?? failure.name);
+    log.push({ app: state.app, kind, start, end: Date.now(), error, attempts: attemptsOf(state.sent) });
+  }
+}
+
+// Each event is a call, and so is an opening or a resumption that brings none.
+async function follow({ app, client }, writersEnd) {
+  let start = Date.now(), attempts = 0, isClosing = false, sentAt;
+  const note = fields => log.push({ app, kind: 'events', start: attempts ? start : Date.now(), end: Date.now(), attempts: attempts + 1, ...fields });
+  client.on('commandStarted', () => { sentAt = Date.now(); });
+  client.on('commandFailed', ({ commandName }) => { if (commandName !== 'killCursors' && !attempts++) start = sentAt; });
+  client.on('commandSucceeded', ({ commandName, reply }) => {
+    if (commandName !== 'aggregate' && commandName !== 'getMore') return;
+    const { firstBatch, nextBatch } = reply.cursor, events = (firstBatch ?? nextBatch).length;
+    if (firstBatch && !events) note({ kind: 'opening', start: attempts ? start : sentAt });
+    for (let i = 0; i < events; i++) note({ start: attempts ? start : sentAt, ...i && { attempts: 1 } });
+    attempts = 0;
+  });
+  const closed = writersEnd.then(() => sleep(1000)).then(() => { isClosing = true; });
+  while (!isClosing) {
+    const stream = client.db('shop').collection('node-default').watch();
+    try {
+      while (!isClosing) await stream.tryNext();
+    } catch (error) {
+      note({ error: error.codeName ?? error.name, attempts });
+      attempts = 0;
+    }
+    await stream.close();
+  }
+  await closed;
+}
+
+const insert = ['writes', ({ orders }) => orders.insertOne({})], find = ['reads', ({ orders }) => orders.findOne({ _id: 1 })];
+const transaction = ['writes', ({ client, orders }) => client.withSession(session => session.withTransaction(async () => {
+  await orders.findOne({ _id: 1 }, { session });
+  await orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
+}))];
+const applications = [
+  ['default', {}, [insert, find]],
+  ['socketTimeoutMS', { socketTimeoutMS: 1500 }, [insert, find, find]],
+  ['maxTimeMS', {}, [
+    ['writes', ({ orders }) => orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { maxTimeMS: 1000 })],
+    ['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1000 })],
+  ]],
+  ['timeoutMS', { timeoutMS: 2000 }, [insert, find, find]],
+  ['retryWrites', { retryWrites: false }, [insert]],
+  ['withTransaction', {}, [transaction]],
+  ['duplicate', {}, [['writes', ({ orders }) => orders.insertOne({ _id: 1 })]]],
+].map(([name, options, calls]) => [connect(name, options), calls]);
+const stream = connect('stream');
+const prepare = state => state.orders.updateOne({ _id: 1 }, { $set: { n: 0 } }, { upsert: true }).catch(() => prepare(state));
+for (const [state] of applications) await prepare(state);
+await stream.client.connect();
+
+console.log('ready');
+while (!fs.existsSync('begun')) await sleep(50);
+const writers = Promise.all(applications.map(([state, calls]) => repeat(state, calls)));
+await Promise.all([writers, follow(stream, writers)]);
+fs.writeFileSync('node.json', JSON.stringify(log));
+await Promise.all(clients.map(client => client.close()));
