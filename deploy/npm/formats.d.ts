@@ -854,7 +854,7 @@ export interface ApplicationCost {
   /** The limits that these figures exceed, such as "wait=12s". The totals are not judged. */
   exceeded?: string[];
   /** The figures in the report of `--compare`. */
-  before?: Partial<Pick<ApplicationCost, 'calls' | 'failed' | 'retried' | 'inDoubt' | 'longestMs' | 'silentMs'>>;
+  before?: { calls?: number; failed?: number; retried?: number; inDoubt?: number; longestMs?: number; silentMs: Silences };
 }
 
 // --- Requests ---

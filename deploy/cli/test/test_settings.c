@@ -150,8 +150,8 @@ bool report_check_extensions(const struct command_line *line, bool has_junit, st
   enum report_format format;
   for (const struct setting *s = NULL; (s = command_line_next(line, "report", s));)
     if (!read_format(s, &format, err) || (format == FORMAT_JUNIT && !has_junit) || format == FORMAT_SARIF)
-      return error_set(err, ERR_BadValue, "%s: the name '%s' must end with .json, %s.md or .html.", s->place, s->text,
-                       has_junit ? ".xml, " : "");
+      return error_set(err, ERR_BadValue, "%s: the name '%s' must end with .json,%s .md or .html.", s->place, s->text,
+                       has_junit ? " .xml," : "");
   return true;
 }
 

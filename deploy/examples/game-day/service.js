@@ -6,7 +6,8 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { MongoClient, ObjectId } = require('mongodb');
 
 const SLOW_MS = 100, DUPLICATE_KEY = 11000;
-const checkoutOptions = process.argv.includes('--repaired') ? { timeoutMS: 1000 } : {};
+// The driver retries an insert once, so a call can take twice the timeout.
+const checkoutOptions = process.argv.includes('--repaired') ? { socketTimeoutMS: 800 } : {};
 
 /** @param {string} app @param {() => Promise<unknown>} call */
 async function logged(app, call) {
