@@ -55,7 +55,7 @@ async function play(t, { uri, selection }, faults, clients) {
   const report = read('day'), log = clients.flatMap(read);
   assert.deepEqual([...disagreements(report, log)], [], `${faults}\nThe report and the logs are in ${cwd}.`);
   const sum = name => report.applications.reduce((total, app) => total + app[name], 0);
-  t.diagnostic(`${sum('calls')} of ${log.length} calls, ${sum('failed')} failed, ${sum('retried')} retried, ${report.gaps.length} gaps`);
+  t.diagnostic(`${sum('calls')} of ${log.filter(call => call.kind !== 'empty').length} calls, ${sum('failed')} failed, ${sum('retried')} retried, ${report.gaps.length} gaps`);
   return { report, log };
 }
 

@@ -25,7 +25,7 @@ async function repeat(state, calls) {
   }
 }
 
-// Each event is a call, and so is an opening or a resumption that brings none.
+// Each event is a call, and so is an opening or a resumption that brings none. An empty getMore has only a duration.
 async function follow({ app, client }, writersEnd) {
   let start = Date.now(), attempts = 0, isClosing = false, sentAt;
   const note = fields => log.push({ app, kind: 'events', start: attempts ? start : Date.now(), end: Date.now(), attempts: attempts + 1, ...fields });
@@ -34,7 +34,7 @@ async function follow({ app, client }, writersEnd) {
   client.on('commandSucceeded', ({ commandName, reply }) => {
     if (commandName !== 'aggregate' && commandName !== 'getMore') return;
     const { firstBatch, nextBatch } = reply.cursor, events = (firstBatch ?? nextBatch).length;
-    if (firstBatch && !events) note({ kind: 'opening', start: attempts ? start : sentAt });
+    if (!events) note({ kind: firstBatch ? 'opening' : 'empty', start: attempts ? start : sentAt });
     for (let i = 0; i < events; i++) note({ start: attempts ? start : sentAt, ...i && { attempts: 1 } });
     attempts = 0;
   });

@@ -53,7 +53,7 @@ class Application(monitoring.CommandListener):
 
 
 class Stream(Application):
-    """Each event is a call, and so is an opening or a resumption that brings none."""
+    """Each event is a call, and so is an opening or a resumption that brings none. An empty getMore has only a duration."""
 
     failures = start = sent_at = 0
 
@@ -74,6 +74,8 @@ class Stream(Application):
         cursor = event.reply.get("cursor", {})
         if cursor.get("firstBatch") == []:
             self.note(kind="opening")
+        if cursor.get("nextBatch") == []:
+            self.note(kind="empty")
         for _ in cursor.get("firstBatch", cursor.get("nextBatch", [])):
             self.note()
 

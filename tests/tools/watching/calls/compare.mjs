@@ -5,7 +5,7 @@ const LAG_MS = 2000; // a busy client measures longer times than a daemon, and i
 const overlaps = (call, { start, ms }, margin) => call.end >= start - margin && call.start <= start + ms + margin;
 const hasFailed = call => call.error && call.error !== 'own';
 const FIGURES = {
-  calls: () => true,
+  calls: call => call.kind !== 'empty',
   failed: hasFailed,
   ownErrors: call => call.error === 'own',
   retried: call => call.attempts > 1,
@@ -49,7 +49,7 @@ export function* disagreements(report, log) {
     for (const row of report.incidents) {
       const within = call => call.start >= row.start && call.end <= row.start + row.ms, figures = figuresIn(row);
       if (figures) yield* compareCounts(`${app} in '${row.command ?? row.fault}'`, figures, seen.filter(within), calls.filter(call => overlaps(call, row, 2 * TICK_MS)));
-      else if (seen.some(within)) yield `${app} is missing in '${row.command ?? row.fault}'.`;
+      else if (seen.filter(FIGURES.calls).some(within)) yield `${app} is missing in '${row.command ?? row.fault}'.`;
     }
   }
 }
