@@ -17,8 +17,8 @@ enum { MAX_REPLY_BYTES = 4 * 1024 * 1024 };
 // An event of the first list describes a state, which every keyframe repeats. One of the second list occurs once.
 static const char *const state_types[] = {"member",   "roster",   "router_states", "launcher", "hold",
                                           "observer", "problems", "claims",        NULL};
-static const char *const incident_types[] = {"change",         "stale",   "chaos",  "history",
-                                             "router_history", "process", "faults", "command", NULL};
+static const char *const incident_types[] = {"change",  "stale",  "chaos",   "history", "router_history",
+                                             "process", "faults", "command", NULL};
 
 static bool is_one_of(const char *type, const char *const *types) {
   while (*types && strcmp(type, *types) != 0) types++;

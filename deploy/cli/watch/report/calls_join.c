@@ -99,7 +99,8 @@ static void add_attempt(struct open_call *c, const struct call_attempt *a) {
 }
 
 static void begin_call(struct open_call *c, const struct call_attempt *a) {
-  *c = (struct open_call){{.start_us = a->start_us, .count = 1, .application = a->application, .kind = kind_of(a)}};
+  *c = (struct open_call){
+      {.start_us = a->start_us, .count = 1, .application = a->application, .kind = (uint8_t)kind_of(a)}};
   add_attempt(c, a);
 }
 
@@ -153,9 +154,9 @@ static bool retries_read(const struct open_call *c, const struct call_attempt *a
 static bool retries_transaction(const struct open_call *c, const struct call_attempt *a) {
   const struct call_attempt *last = &c->last;
   if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || !(last->flags & ATTEMPT_IN_TRANSACTION)) return false;
-  bool is_transient =
-      last->flags & ATTEMPT_TRANSIENT || (last->kind != ATTEMPT_COMMIT && last->kind != ATTEMPT_ABORT &&
-                                          met_network_error(last) && (c->is_aborted || !is_barely_seen(last)));
+  if (last->kind == ATTEMPT_ABORT) return false; // Only the abort has arrived, so the transaction's error is unknown.
+  bool is_transient = last->flags & ATTEMPT_TRANSIENT || (last->kind != ATTEMPT_COMMIT && met_network_error(last) &&
+                                                          (c->is_aborted || !is_barely_seen(last)));
   // If the run has begun during the transaction, its first command is unknown.
   return is_transient && (repeats_command(c, a) || !(c->first.flags & ATTEMPT_STARTS_TRANSACTION));
 }

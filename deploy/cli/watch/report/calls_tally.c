@@ -163,7 +163,7 @@ static void count_in_series(struct call_tally *t, struct tally_application *app,
   if (call->outcome <= CALL_OWN_ERROR) p->completed += call->count;
   p->failed += call->outcome == CALL_FAILED;
   p->longest_us = BSON_MAX(p->longest_us, us);
-  p->bins[BSON_MIN(__builtin_stdc_bit_width((uint64_t)us / DURATION_BIN_US), DURATION_BINS - 1)]++;
+  p->bins[BSON_MIN(64 - __builtin_clzg((uint64_t)us / DURATION_BIN_US, 64), DURATION_BINS - 1)]++;
 }
 
 // --- a call ---

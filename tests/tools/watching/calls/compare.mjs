@@ -1,6 +1,10 @@
 // Compares a game day's report with the logs of its clients. An entry of a log is {app, kind, start, end, attempts, error?}.
+import os from 'node:os';
+
 const TICK_MS = 100; // the resolution of the report
 const LAG_MS = 2000; // a busy client measures longer times than a daemon, and it notices a repair later
+// On an overloaded machine, a client itself stands still for seconds, which no daemon sees.
+const clientLagMs = () => LAG_MS * Math.max(1, os.loadavg()[0] / os.availableParallelism());
 
 const overlaps = (call, { start, ms }, margin) => call.end >= start - margin && call.start <= start + ms + margin;
 const hasFailed = call => call.error && call.error !== 'own';
@@ -28,7 +32,7 @@ function* compareCounts(where, figures, certain, possible) {
   const longest = calls => Math.max(0, ...calls.map(call => call.end - call.start));
   if (figures.longestMs > longest(possible) + LAG_MS / 2) yield `${where}: longestMs is ${figures.longestMs}, but the log has ${longest(possible)}.`;
   const answered = longest(certain.filter(call => !call.app.endsWith('stream')));
-  if (figures.longestMs < answered - LAG_MS) yield `${where}: longestMs is ${figures.longestMs}, but the log has ${answered}.`;
+  if (figures.longestMs < answered - clientLagMs()) yield `${where}: longestMs is ${figures.longestMs}, but the log has ${answered}.`;
   if (figures.inDoubt > figures.failed + figures.unfinished) yield `${where}: more writes are in doubt than have failed.`;
 }
 
@@ -44,7 +48,7 @@ export function* disagreements(report, log) {
     yield* compareCounts(app, total, seen, calls);
     for (const kind of ['reads', 'writes', 'events'].filter(one => calls.some(call => call.kind === one))) {
       const logged = longestSilence(calls, kind), reported = total.silentMs[kind];
-      if ((reported ?? 0) < logged - LAG_MS) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${logged}.`;
+      if ((reported ?? 0) < logged - clientLagMs()) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${logged}.`;
     }
     for (const row of report.incidents) {
       const within = call => call.start >= row.start && call.end <= row.start + row.ms, figures = figuresIn(row);

@@ -121,6 +121,8 @@ static void test_a_transaction_is_one_call_with_its_retries(void **state) {
   EXPECT("calls=2,own=1,ms=1020", first, AT(10, 20, WRITE, STATEMENT | ATTEMPT_OWN_ERROR, .code = ERR_DuplicateKey),
          abort, again, commit);
   EXPECT("calls=1,ms=1020", first, abort);
+  EXPECT("calls=2,ms=1000", AT(0, 10, ABORT, STATEMENT | ATTEMPT_TRANSIENT, .code = ERR_NoSuchTransaction), again,
+         commit);
 }
 
 static void test_a_commit_is_retried_with_its_number(void **state) {
