@@ -106,13 +106,23 @@ static bool is_own_error(int32_t code) {
   return !error_is_of_cluster(code);
 }
 
+// A router wraps the different errors of several shards in MultipleErrorsOccurred, which says nothing about their cause.
+static int32_t write_error_code(const bson_t *error) {
+  int32_t code = (int32_t)doc_i64(error, "code", 0);
+  bson_t cause;
+  if (code != ERR_MultipleErrorsOccurred) return code;
+  for (struct array_reader r = array_at(error, "errInfo.causedBy"); array_next_doc(&r, &cause);)
+    if (!is_own_error((int32_t)doc_i64(&cause, "code", 0))) return (int32_t)doc_i64(&cause, "code", 0);
+  return code;
+}
+
 // A duplicate key in a batch must not hide that another part of the batch has met a failure.
 static int32_t gravest_error(const bson_t *reply, int32_t code) {
   static const char *const lists[] = {"writeErrors", "cursor.firstBatch"}; // The second is that of bulkWrite.
   bson_t one;
   for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
     for (struct array_reader r = array_at(reply, lists[i]); is_own_error(code) && array_next_doc(&r, &one);)
-      if (!is_own_error((int32_t)doc_i64(&one, "code", 0))) code = (int32_t)doc_i64(&one, "code", 0);
+      if (!is_own_error(write_error_code(&one))) code = write_error_code(&one);
   if (is_own_error(code) && doc_doc(reply, "writeConcernError", &one) &&
       !is_own_error((int32_t)doc_i64(&one, "code", 0)))
     return (int32_t)doc_i64(&one, "code", 0);

@@ -58,7 +58,9 @@ static void add_cell(struct measure *m, size_t row, const struct call_cell *c) {
   f->calls += c->calls;
   f->longest_ms = BSON_MAX(f->longest_ms, c->longest_ms);
   if (c->key.trouble & TROUBLE_RETRIED) f->retried += c->joined;
-  if (c->key.in_doubt) f->in_doubt += c->joined;
+  // A service that outlives the script is usually in the middle of a write when the observation ends.
+  bool began_after_script = c->key.outcome == CALL_UNFINISHED && c->start_ms > m->tally->active.end_ms;
+  if (c->key.in_doubt && !began_after_script) f->in_doubt += c->joined;
   switch (c->key.outcome) {
   case CALL_SUCCEEDED: f->waited += c->key.trouble ? BSON_MIN(c->joined, c->calls) : 0; break;
   case CALL_OWN_ERROR:

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/tools/control/duration.h"
 #include "common/tools/control/list_text.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/report/comparison.h"
@@ -189,6 +190,16 @@ static void find_absent(const struct report_input *in, struct bson_array *absent
   }
 }
 
+// Each row has only a part of a silence that outlasts several faults, such as that of a service that has crashed.
+static const char *long_silence_text(const struct report_input *in, const struct application_figures *total) {
+  struct arena *a = in->record->arena;
+  for (const struct limit *l = in->limits.all; l < in->limits.all + in->limits.n; l++)
+    if (l->name == LIMIT_SILENCE && limit_is_exceeded(l, total))
+      return arena_printf(a, "%s exceeded a limit with a silence of %s, which spans several rows.",
+                          application_name(total->app), duration_text(a, total->silent_ms[longest_silence(total)]));
+  return nullptr;
+}
+
 // Returns NULL if the application has kept its limits.
 static const char *excess_text(const struct report_input *in, size_t app) {
   struct arena *a = in->record->arena;
@@ -196,7 +207,7 @@ static const char *excess_text(const struct report_input *in, size_t app) {
   long long rows = 0;
   for (size_t i = 0; i < in->rows.n; i++) rows += exceeds(&in->limits, &in->calls.rows[i].applications[app]);
   bool is_outside = exceeds(&in->limits, outside);
-  if (!rows && !is_outside) return nullptr;
+  if (!rows && !is_outside) return long_silence_text(in, &in->calls.total.applications[app]);
   return arena_printf(a, "%s exceeded a limit%s%s%s.", application_name(outside->app),
                       rows ? arena_printf(a, " in %lld of %s", rows, text_count(a, (int64_t)in->rows.n, "fault")) : "",
                       rows && is_outside ? ", and" : "",
