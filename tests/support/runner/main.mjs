@@ -80,7 +80,7 @@ async function runTier(name, names) {
   const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(tier.build);
   const sections = parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all);
   const turn = name === 'slow' && !names.length ? chosenTurn() : undefined;
-  const omitted = process.env.EXCEPT ? selectJobs(all, sections, process.env.EXCEPT, []).map(job => job.file) : [];
+  const omitted = (process.env.EXCEPT?.split(',') ?? []).flatMap(section => selectJobs(all, sections, section, [])).map(job => job.file);
   const files = selectJobs(all, sections, name, names, { quickOnly: !names.length || process.env.QUICK === '1', turn })
     .filter(job => job.env?.LONG || !omitted.includes(job.file));
   const jobs = soaks ? soakRound(files, seed) : files;

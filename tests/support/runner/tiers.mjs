@@ -33,7 +33,7 @@ const covers = (entry, job) => job.file === entry || (entry.endsWith('/') && job
  */
 export function parseTiers(text, jobs) {
   /** @type {Sections} */
-  const sections = { slow: [], quick: [], long: [], timed: [], soak: [], release: [], sanitized: [], first: [] };
+  const sections = { slow: [], quick: [], long: [], timed: [], soak: [], release: [], sanitized: [], nightly: [], first: [] };
   let section = '';
   for (const line of text.split('\n').filter(l => l.trim() && !l.startsWith('#'))) {
     if (line.startsWith('[')) {
@@ -62,7 +62,7 @@ const COMMANDS = { long: 'make test-slow', timed: 'make test-slow', soak: 'make 
  * Returns the jobs of a tier in the order in which they should start. `names` narrows the selection, and throws if a name
  * matches no job of the tier. A name can select a quick or a slow file in every tier. In the quick tier, it selects the
  * file's slow cases too unless `quickOnly` is true. In the slow tier, it selects the file's long and timed cases too.
- * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, slow, sanitized, soak or release @param {string[]} names
+ * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, slow, sanitized, nightly, soak or release @param {string[]} names
  * @param {{quickOnly?: boolean, turn?: number | 'all'}} options Without `turn`, the slow tier omits the long and the timed tests.
  * @returns {Job[]}
  */
@@ -94,6 +94,7 @@ export function selectJobs(jobs, sections, tier, names, { quickOnly = !names.len
     quick: () => ordinary,
     slow: slowJobs,
     sanitized: () => ordinary.filter(job => named || position('sanitized', job) >= 0),
+    nightly: () => ordinary.filter(job => position('nightly', job) >= 0),
     soak: () => jobs.filter(job => sectionOf(job) !== 'release' && (named || hasCases('soak', job))).map(job => withVariables(job, { LONG: '1', SOAK: '1' })),
     release: () => jobs.filter(job => hasCases('release', job))
       .map(job => withVariables(job, { BEFORE_RELEASE: '1', ...sectionOf(job) === 'release' ? { LONG: '1' } : {} })),
