@@ -143,7 +143,7 @@ test('each fault gets its own lessons', () => {
   assert.match(first(withClaims(c => (c.kind === 'refused port' ? [] : c))), /A closed connection proves no exit/);
   assert.match(first(withClaims(c => (c.kind === 'refused port' ? { ...c, values: { ...c.values, delayMs: 10000 } } : c))), /The members wait, although/);
   assert.match(first(eventsOf('plain-set')), /A driver finds/);
-  assert.match(first(JSON.parse(JSON.stringify(three).replaceAll('"set":"sh1"', '"set":"other"').replaceAll('"set":"config"', '"set":"sh9"').replaceAll('"other"', '"config"'))), /never need the config servers/);
+  assert.match(first(JSON.parse(JSON.stringify(three).replaceAll('"set":"sh1"', '"set":"other"').replaceAll('"set":"config"', '"set":"sh9"').replaceAll('"other"', '"config"'))), /Routers and shards find/);
 });
 
 test('a failover stays one story when its winner has lost its records, and the unknown steps are left out', () => {
