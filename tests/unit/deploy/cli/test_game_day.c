@@ -261,7 +261,7 @@ static void test_each_limit_at_its_boundary(void **) {
   give_all((struct application_figures){"a", .silent_ms = {7000, -1, -1, 7000}}, 1);
   give(&input.calls.total, (struct application_figures){"a", .silent_ms = {14000, -1, -1, 14000}}, 1);
   assert_null(read_limits("silence=10s"));
-  assert_parts(compact(report_build(&input, &keeps_limits)), "FAILED:aexceededalimitwithasilenceof14s");
+  assert_parts(compact(report_build(&input, &keeps_limits)), "FAILED:aexceededalimitwithasilenceof14.0s");
   begin();
   assert_null(read_limits("failed=0"));
   expect(0, "ok:false,text:FAILED:Noapplicationsentanything.");
