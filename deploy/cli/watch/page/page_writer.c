@@ -27,7 +27,8 @@ struct page_writer {
   struct connections connections;
   struct operation *inserting, *checking; // NULL while they do not run
   bool on, for_lesson, suspended;
-  bool told_on; // in the last event
+  bool is_ending; // it stops after its next acknowledgement
+  bool told_on;   // in the last event
   int64_t told_ms;
   int64_t first_id; // of this run
   int64_t sent, acknowledged, failed, checked, lost, restarts;
@@ -117,6 +118,7 @@ struct insert_session {
     w->acknowledged++;
     w->last_member = w->recipient;
     insert_report_add(&w->report, w->current);
+    if (w->is_ending) w->on = false;
   }
   w->current.sent_us = 0;
   return op_sleep(op, PAUSE_MS, err);
@@ -224,12 +226,14 @@ void page_writer_tick(struct page_writer *w) {
 void page_writer_switch(struct page_writer *w, bool on, bool for_lesson) {
   w->for_lesson = for_lesson && (w->for_lesson || !w->on);
   w->on = on;
+  w->is_ending = false;
   if (on && !w->inserting) w->inserting = operation_start(w->observer->loop, "pageWriter", keep_inserting, w);
   if (on && !w->checking) w->checking = operation_start(w->observer->loop, "pageCheck", keep_checking, w);
 }
 
+// A check proves only the time until the latest acknowledgement, so one more insert must follow the lesson's fault.
 void page_writer_end_lesson(struct page_writer *w) {
-  if (w->for_lesson) w->on = false;
+  w->is_ending = w->for_lesson;
 }
 
 void page_writer_suspend(struct page_writer *w, bool suspended) {
