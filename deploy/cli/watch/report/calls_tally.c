@@ -182,7 +182,7 @@ void call_tally_add(void *tally, const struct joined_call *call) {
   app->last_start_tick = BSON_MAX(app->last_start_tick, first_tick);
   if (call->has_result) {
     app->completions = array_grow(app->completions, &app->capacity, last_tick + 1, 1);
-    app->completions[last_tick] |= 1 << call->kind | 1 << CALL_ANY;
+    app->completions[last_tick] |= (uint8_t)(1 << call->kind | 1 << CALL_ANY);
   }
   // A stream that has returned no event shows only that it exists, unless the reply was late.
   if (!call->count && call->end_us - call->start_us < TRACE_SLOW_US) return;
