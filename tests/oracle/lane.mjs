@@ -93,7 +93,9 @@ export class Lane {
    */
   async run(block, answered) {
     // A unique index of an earlier block may have taken the rule's key away.
-    if (underTest && this.form === 'unsharded') for (const name of ['drop', 'create']) await this.connection.run(this.db, { [name]: 'c' });
+    // After an earlier block has stored numbers of several types, the keys of _id no longer cover a query.
+    const needsNewIndex = ['unsharded', 'plain'].includes(this.form) && block.cases.some(its => its.commands.some(asksCost));
+    if (needsNewIndex || (underTest && this.form === 'unsharded')) for (const name of ['drop', 'create']) await this.connection.run(this.db, { [name]: 'c' });
     await this.onNextRouter(block, () => this.reset(block));
     // An earlier block may have dropped it: a hashed key does without.
     if (this.form === 'hashed') await this.connection.run(this.db, { createIndexes: 'c', indexes: [{ key: { _id: 'hashed' }, name: '_id_hashed' }], writeConcern });
