@@ -100,7 +100,10 @@ static void check_delay(struct repl *r, uint64_t index, const bson_t *entry) {
   if (raft_log_bytes_after(r->log, index - 1) > 1 << 20) return; // the log or the disk may be too small for the delay
   int64_t age_ms = clock_wall_ms() - bson_iter_date_time(&wall);
   bool clock_has_stepped = machine_current()->wall_offset != last_wall_offset;
-  if (age_ms >= delay_ms || clock_has_stepped || !store_collection(r->store, "local.system.replset")) return;
+  if (age_ms >= delay_ms || clock_has_stepped) return;
+  // A founding member's delay begins with its stored configuration, which arrives one entry after its collection.
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  if (!config_load(r, a)) return;
   run_fail("%s has a delay of %lld ms, but it applies entry %llu after %lld ms", machine_current()->name,
            (long long)delay_ms, (unsigned long long)index, (long long)age_ms);
 }
