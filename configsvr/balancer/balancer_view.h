@@ -49,7 +49,7 @@ struct balancer_view {
   size_t n_shards;
   bool impatient; // view_read_sizes() gives up on a shard within seconds, because a user is waiting
   // view_read_sizes() sets these fields.
-  struct running_migration *donations; // the migration of which each shard is the donor, whoever has requested it
+  struct running_migration *donations; // for each shard, the migration that it is sending, even a user's
   const char *silent_shard;            // the shard that has made it fail, or NULL
 };
 

@@ -200,7 +200,8 @@ static size_t select_balanced(struct collection_view *list, size_t n) {
   return true;
 }
 
-// Makes the choices of a round. A rehearsal goes on with the next round if this one has only prepared migrations.
+// Chooses the migrations of a round. If the round only prepares for later migrations, a rehearsal also plays the next
+// round, so that it can name a migration.
 [[nodiscard]] static bool choose_with_retries(struct selection *s, struct collection_view *list, size_t n,
                                               struct error *err) {
   do {

@@ -33,8 +33,8 @@ struct batch_view {
   int overlay_changes;                  // how often the current statement has started again because the overlay changed
   struct speculative_view *speculative; // lasts from one attempt to the next while it is current; may be NULL
   struct arena *arena;                  // holds `speculative`; NULL until it is needed
-  // The current statement builds no further speculative view, because its next attempt could be in vain again. A wait for
-  // another write clears the flag, unless the statement may change many documents and would have to repeat its scan.
+  // If this is set, the current statement waits for locks instead of building another speculative view, which might not
+  // help either. A wait clears the flag, unless the statement may change many documents and would have to scan again.
   bool must_wait;
 };
 

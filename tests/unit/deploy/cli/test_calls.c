@@ -155,7 +155,7 @@ static void test_a_stream_resumes_in_any_session(void **state) {
 static void test_calls_without_a_known_end(void **state) {
   EXPECT("calls=1,unfinished=1,doubt=1,ms=900", AT(0, 900, WRITE, ATTEMPT_RUNNING | ATTEMPT_IN_DOUBT));
   EXPECT("calls=1,failed=1,doubt=1,ms=900", AT(0, 900, WRITE, ATTEMPT_RUNNING | ATTEMPT_LEFT | ATTEMPT_IN_DOUBT));
-  // An application that ends during a quick call has not met a failure, but one that goes on has.
+  // If a client disconnects during a quick call, that call has failed only if the application sends more calls later.
   EXPECT("", AT(0, 5, WRITE, ATTEMPT_LEFT));
   EXPECT("calls=2,failed=1,ms=5", AT(0, 5, WRITE, ATTEMPT_LEFT), AT(1000, 1001, WRITE, 0));
   // A quick command that was running at the last fetch has probably succeeded.
