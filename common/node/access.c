@@ -65,11 +65,10 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   bool is_local = r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_AVAILABLE;
   if (!write && is_local && overlay_serves(r)) (void)node_attach_overlay(r, a, &h->access);
   uint64_t committed = write ? 0 : committed_read_time(r, ns);
-  if (!r->transaction && r->read_level != LEVEL_SNAPSHOT && !committed) return true;
-  h->access.kind = r->transaction ? ACCESS_TRANSACTION : ACCESS_SNAPSHOT;
-  h->access.view = r->transaction
-                       ? transaction_view(r->transaction, r, err)
-                       : view_begin_read_only(a, h->node->store, committed ? committed : r->at_cluster_time, err);
+  if (r->transaction) return transaction_attach(r, &h->access, err);
+  if (r->read_level != LEVEL_SNAPSHOT && !committed) return true;
+  h->access.kind = ACCESS_SNAPSHOT;
+  h->access.view = view_begin_read_only(a, h->node->store, committed ? committed : r->at_cluster_time, err);
   if (!h->access.view) return false;
   view_set_pause(h->access.view, repl_breathe, h->node->repl);
   if (committed && r->read_level != LEVEL_SNAPSHOT) view_tolerate_loss(h->access.view);

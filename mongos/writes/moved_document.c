@@ -12,11 +12,10 @@
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_error.h"
 
-// A write outside a transaction would wait for the holder of its document. The internal transaction fails on such a
-// conflict instead, so the router imitates the wait by retrying with pauses. Conflicts have a higher limit than other
-// failures, so that the write outlasts an open transaction. They need a limit, because the lock of a busy counter is
-// never free.
-enum { TRIES = 200, CONFLICT_TRIES = 1000, PAUSE_DOUBLINGS = 7, MOST_LOST = 3 };
+// A write outside a transaction would wait for a lock. The internal transaction waits only for its document. It fails on
+// any other lock, such as a unique key on the new owner, so the router imitates the wait by retrying with pauses. TRIES
+// limits only the other failures, because a conflict lasts no longer than the holder.
+enum { TRIES = 200, PAUSE_DOUBLINGS = 7, MOST_LOST = 3 };
 
 void moved_expect(const struct request *r, bson_t *body) {
   if (r->transaction != NULL) bson_append_bool(body, "takesMoved", -1, true);
@@ -66,7 +65,7 @@ static bson_t *insert_body(const struct arrival *x) {
   // If the insert is a retry although the first shard had no record of the statement, that shard has now deleted a
   // second document.
   return !reply_is_retried(call.reply) ||
-         error_set(err, ERR_WriteConflict, "the document that changes its shard was moved by another attempt");
+         error_set(err, ERR_MigrationConflict, "the document that changes its shard was moved by another attempt");
 }
 
 // Inserts the document in the request's transaction, which has deleted it on its previous shard.
@@ -179,8 +178,8 @@ bool moved_settle(struct request *r, struct shard_call *call, const char *ns, in
     }
     struct error ended;
     bool again = own_transaction_may_repeat(&err) || (own_transaction_is_lost(r, &err) && lost++ < MOST_LOST);
-    bool gives_up = err.code == ERR_WriteConflict ? n >= CONFLICT_TRIES : failures++ == TRIES;
-    if (!again || gives_up) return fail(r, call, &err);
+    bool met_lock = err.code == ERR_WriteConflict || err.code == ERR_LockTimeout;
+    if (!again || (!met_lock && failures++ == TRIES)) return fail(r, call, &err);
     if (!rest(r->op, n, &ended)) return fail(r, call, &ended);
   }
 }

@@ -31,15 +31,17 @@ void batch_remember(struct batch *b, const bson_t *after) {
 
 enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err) {
   if (batch_view_changed(b)) return STEP_WAIT;
-  if (batch_is_reserved(b, c, rid)) return STEP_DONE;
-  batch_end_reservation(b);
-  if (!write_lock_document(b->w, c, rid)) {
+  bool is_reserved = batch_is_reserved(b, c, rid);
+  if (!is_reserved) batch_end_reservation(b);
+  bool is_locked = is_reserved || write_lock_document(b->w, c, rid);
+  if (is_locked && (!b->transaction || !view_changed(b->access->view, c, rid))) return STEP_DONE;
+  if (!is_reserved && batch_request_restart(b, c, rid)) return STEP_WAIT;
+  if (!is_locked) {
     batch_note_contention(b, c, rid);
     // A transaction's conflict is counted through its error.
     dispatcher_counters(b->n->dispatcher)->write_conflicts += !b->transaction;
     return STEP_WAIT;
   }
-  if (!b->transaction || !view_changed(b->access->view, c, rid)) return STEP_DONE;
   error_set(
       err, ERR_WriteConflict,
       "Caused by :: Write conflict during plan execution and yielding is disabled. :: Please retry your operation "

@@ -40,7 +40,7 @@ const bson_t *batch_find_answer(struct batch *b);
 // since the first lookup, and only the result under the lock is reliable (rule R2).
 [[nodiscard]] enum step batch_check_session(struct batch *b, struct error *err);
 
-// --- batch_reservation.c. Only batch_await_reservation() yields. ---
+// --- batch_reservation.c. Only the functions that take an error yield. ---
 
 bool batch_is_reserved(const struct batch *b, const struct collection *c, int64_t rid); // The lock is held.
 // Waits for the lock that batch_reserve() has requested, if there is one.
@@ -53,5 +53,12 @@ void batch_note_contention(struct batch *b, const struct collection *c, int64_t 
 // Reserves that document if the statement keeps being refused. A search that yields would otherwise find a busy document
 // locked again after each wait. A search that does not yield never takes the reservation's lock.
 void batch_reserve_contended(struct batch *b);
+// A router's internal transaction stands for a write that would wait for its document, and on a busy document it would
+// never find the lock free. After a conflict, batch_request_restart() therefore returns true if the transaction can begin
+// again. The statement must then return STEP_WAIT. batch_restart() releases the transaction's locks, so that it cannot
+// deadlock, waits for a reservation of the document, and takes a new snapshot.
+bool batch_request_restart(struct batch *b, const struct collection *c, int64_t rid);
+bool batch_wants_restart(const struct batch *b);
+[[nodiscard]] bool batch_restart(struct batch *b, struct error *err);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/node/internal.h"
+#include "common/node/transactions/transaction.h"
 
 enum { MAX_REFUSALS = 2 }; // see batch_reserve_contended()
 
@@ -17,15 +18,18 @@ bool batch_is_reserved(const struct batch *b, const struct collection *c, int64_
   return r->state == RESERVATION_HELD && r->rid == rid && !memcmp(r->collection, c->uuid, sizeof c->uuid);
 }
 
-void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
+static void want(struct batch *b, const struct collection *c, int64_t rid) {
   struct reservation *r = &b->reserved;
-  // A transaction needs no reservation, because its view does not change.
-  if (b->transaction || batch_is_reserved(b, c, rid)) return;
   batch_end_reservation(b);
   if (!r->lock) r->lock = batch_begin_write(b);
   r->state = RESERVATION_WANTED;
   r->rid = rid;
   memcpy(r->collection, c->uuid, sizeof c->uuid);
+}
+
+void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
+  // A transaction's scan needs no reservation, because its view does not change.
+  if (!b->transaction && !batch_is_reserved(b, c, rid)) want(b, c, rid);
 }
 
 void batch_note_contention(struct batch *b, const struct collection *c, int64_t rid) {
@@ -60,6 +64,25 @@ bool batch_use_reservation(struct batch *b) {
   if (b->reserved.state != RESERVATION_HELD) return true;
   batch_end_reservation(b);
   return lock_reserved(b, b->w);
+}
+
+bool batch_request_restart(struct batch *b, const struct collection *c, int64_t rid) {
+  if (!b->transaction || b->is_multi || !transaction_may_restart(b->transaction, b->ns)) return false;
+  want(b, c, rid);
+  return true;
+}
+
+bool batch_wants_restart(const struct batch *b) {
+  return b->transaction && b->reserved.state == RESERVATION_WANTED;
+}
+
+bool batch_restart(struct batch *b, struct error *err) {
+  b->w = transaction_release_locks(b->transaction);
+  b->document = (struct document_work){0};
+  b->prepared_checked = false;
+  if (!batch_await_reservation(b, err)) return false;
+  transaction_restart(b->transaction);
+  return transaction_attach(b->r, b->access, err);
 }
 
 void batch_next_document(struct batch *b) {

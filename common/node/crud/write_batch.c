@@ -98,6 +98,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
 // Waits after an attempt that no speculative view can help. A statement for one document has no limit on its attempts, and
 // each wait for another write improves the chances of the next one.
 [[nodiscard]] static bool wait_for_turn(struct batch *b, struct error *err) {
+  if (batch_wants_restart(b)) return batch_restart(b, err);
   bool lost_turn = !b->is_multi && (write_is_refused(b->w) || write_has_dependency(b->w));
   if (!batch_wait(b, err)) return false;
   if (lost_turn) {

@@ -54,6 +54,7 @@ struct transaction {
   int32_t statements;         // the number that it has executed (rule T6)
   // It is a router's internal transaction. It is aborted soon if the router sends no further command.
   bool for_client;
+  bool restarts;                 // it waits to begin again and holds no lock, so it does not expire
   const bson_t *event_session;   // the client's {lsid, txnNumber} for change events; NULL if they name no session
   int64_t idle_since_ms;         // the loop time at which its last command finished
   struct creation *creations;    // its draft collections (creations.h), in `arena`

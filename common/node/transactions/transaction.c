@@ -14,6 +14,7 @@
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/internal.h"
 #include "common/node/transactions/prepared_set.h"
+#include "common/repl/breathe.h"
 
 enum {
   EXCEEDED_LIFETIME = 290, // error codes
@@ -235,6 +236,7 @@ static void reset_and_open(struct transaction *t, int64_t txn_number) {
   t->read_concern = t->event_session = NULL;
   t->coordinator = NULL;
   t->failed = t->fenced = t->prepared = t->committed_read_only = t->for_client = t->awaits_majority = false;
+  t->restarts = false;
   t->statements = t->n_parts = 0;
   t->counted_bytes = 0;
 }
@@ -429,6 +431,13 @@ struct view *transaction_view(struct transaction *t, struct request *r, struct e
   return t->view;
 }
 
+bool transaction_attach(struct request *r, struct access *x, struct error *err) {
+  x->kind = ACCESS_TRANSACTION;
+  x->view = transaction_view(r->transaction, r, err);
+  if (x->view) view_set_pause(x->view, repl_breathe, r->transaction->node->repl);
+  return x->view != NULL;
+}
+
 const bson_t *transaction_read_concern(const struct transaction *t) {
   return t->read_concern;
 }
@@ -444,6 +453,24 @@ struct write *transaction_write(struct transaction *t) {
   // The change events of an internal transaction are numbered by statement, which needs all of its changes at once.
   if (!t->for_client) write_split_at(t->write, (size_t)t->node->own->transactions->part_bytes);
   return t->write;
+}
+
+bool transaction_may_restart(const struct transaction *t, const char *ns) {
+  return t->for_client && !t->statements && !transaction_wrote(t) && !transaction_has_namespace(t, ns);
+}
+
+struct write *transaction_release_locks(struct transaction *t) {
+  INVARIANT(t->for_client && !transaction_wrote(t));
+  write_abandon(t->write);
+  t->write = NULL;
+  t->restarts = true;
+  return transaction_write(t);
+}
+
+void transaction_restart(struct transaction *t) {
+  transaction_drop_view(t);
+  t->started_ms = loop_now_ms(t->node->loop);
+  t->restarts = false;
 }
 
 const struct creation *transaction_find_creation(const struct transaction *t, const char *ns) {
@@ -507,7 +534,7 @@ static bool expire_one(void *ctx, const void *key, size_t len, void *value) {
   }
   // A running commit may have proposed its entry, so the client must not be told that the transaction has expired.
   if (t->ending) return true;
-  bool expired = loop_now_ms(n->loop) - t->started_ms > n->own->transactions->lifetime_s * 1000;
+  bool expired = !t->restarts && loop_now_ms(n->loop) - t->started_ms > n->own->transactions->lifetime_s * 1000;
   bool blocks_others = t->write && write_is_unwanted(t->write), abandoned = is_abandoned(t);
   if (expired || blocks_others || abandoned) {
     log_info("TXN",

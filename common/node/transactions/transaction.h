@@ -36,10 +36,18 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
 bool transaction_is_open_for(const struct request *r);
 // Returns the view through which the statements read. The first call opens it. Fails with SnapshotTooOld.
 [[nodiscard]] struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
+// Lets `x` read through that view. node_enter() does this for each statement.
+[[nodiscard]] bool transaction_attach(struct request *r, struct access *x, struct error *err);
 const bson_t *transaction_read_concern(const struct transaction *t); // Returns NULL if it has none.
 bool transaction_reads_snapshot(const struct transaction *t);        // Returns true for the read concern `snapshot`.
 // Returns the write that collects the transaction's changes.
 struct write *transaction_write(struct transaction *t);
+// Returns true for a router's internal transaction whose first statement, on `ns`, has not acted yet. Nobody has seen its
+// reads, so it can begin again. transaction_release_locks() then replaces its write and returns the new one. After any
+// wait, transaction_restart() frees its view and renews its lifetime.
+bool transaction_may_restart(const struct transaction *t, const char *ns);
+struct write *transaction_release_locks(struct transaction *t);
+void transaction_restart(struct transaction *t);
 // Returns true if the transaction holds the namespace lock, which delays migrations and DDL operations.
 bool transaction_has_namespace(const struct transaction *t, const char *ns);
 // Returns true if an open or prepared transaction holds that lock and began at or before the loop time `by_ms`.

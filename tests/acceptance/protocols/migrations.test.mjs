@@ -1,6 +1,7 @@
 // The safety rules of shardd/migration/migrations.h.
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
+import { Long, UUID } from 'mongodb';
 import { slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import {
@@ -163,4 +164,30 @@ test('W5: a migration finishes beside a busy counter, and loses no increment', a
   isBusy = false;
   await Promise.all(clients);
   assert.deepEqual([result, await counter(c, 1)], ['ok', increments]);
+});
+
+// The update runs in an internal transaction, which would never find the lock free unless it waited.
+test('W5: a shard key update moves a busy counter without a conflict, and loses no increment', async () => {
+  const c = await sharded(), updates = [], aborts = () => Promise.all(['sh1', 'sh2'].map(async set => (await on(set, { serverStatus: 1 })).transactions.totalAborted));
+  await migrate(c);
+  let isBusy = true, increments = 0, k = 1;
+  const session = router.startSession(), clients = Array.from({ length: 16 }, async () => {
+    while (isBusy) await c.updateOne({ _id: 1, k }, { $inc: { n: 1 } }).then(result => { increments += result.matchedCount; });
+  });
+  session.serverSession.id = { id: new UUID() }; // a pooled session may have used the transaction numbers
+  await c.countDocuments(); // Both shards now know their versions.
+  const before = await aborts();
+  try {
+    for (let move = 1; move <= 6; move++) {
+      const to = move % 2 ? 100 : 1, goal = increments + 20;
+      await until(() => increments > goal);
+      const command = { findAndModify: 'c', query: { _id: 1, k }, update: { $set: { k: to } }, txnNumber: Long.fromInt(move), maxTimeMS: 20000 };
+      updates.push((await c.db.command(command, { session })).lastErrorObject.n);
+      k = to;
+    }
+  } finally {
+    isBusy = false;
+    await Promise.all(clients);
+  }
+  assert.deepEqual([updates, await aborts(), await counter(c, 1)], [[1, 1, 1, 1, 1, 1], before, increments]);
 });
