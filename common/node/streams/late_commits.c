@@ -114,8 +114,12 @@ bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t fr
   *more = l->window_ts < *settled;
   if (*more) *settled = l->window_ts;
   // This is repeated within a window, because a transaction that was undecided may have committed since.
-  return l->next > applied.index ||
-         (late_index_end(op, l->node->own->late_index, l->next, *settled, &end, err) && look_up_to(op, l, end, err));
+  if (l->next > applied.index) return true;
+  if (!late_index_end(op, l->node->own->late_index, l->next, *settled, &end, err)) return false;
+  if (end) return look_up_to(op, l, end, err);
+  *settled = 0; // any of the unread entries could be a late commit
+  *more = true;
+  return true;
 }
 
 uint64_t late_commits_next_time(const struct late_commits *l) {

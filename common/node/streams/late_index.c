@@ -11,6 +11,8 @@ struct late_index {
   struct node *node;
   struct map *earliest; // block number -> struct block
   uint64_t known_from;  // the summary covers the entries from this index on; 0 = none yet
+  // The older entries from `older_from` up to `older_next` have been read, but not yet those after them. 0 = none.
+  uint64_t older_from, older_next;
 };
 
 struct late_index *late_index_new(struct node *n) {
@@ -28,7 +30,7 @@ void late_index_free(struct late_index *x) {
 void late_index_reset(struct late_index *x) {
   map_free(x->earliest, free);
   x->earliest = map_new();
-  x->known_from = 0;
+  x->known_from = x->older_from = 0;
 }
 
 struct block {
@@ -67,10 +69,34 @@ void late_index_applied(struct late_index *x, uint64_t index, const bson_t *entr
   note(x, index, entry);
 }
 
+struct older_step {
+  struct late_index *x;
+  uint64_t next; // 0 = the read has reached the end of the log
+  size_t bytes;
+};
+
 static bool note_older(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
-  struct late_index *x = ctx;
-  note(x, index, entry);
-  return index < x->known_from;
+  enum { STEP_BYTES = 1 << 20 };
+  struct older_step *s = ctx;
+  note(s->x, index, entry);
+  s->bytes += entry->len;
+  if (index + 1 >= s->x->known_from || s->bytes >= STEP_BYTES) s->next = index + 1;
+  return !s->next;
+}
+
+// Continues to read the older entries. The progress is shared, so it outlasts a stream whose client has given up.
+[[nodiscard]] static bool read_older(struct operation *op, struct late_index *x, uint64_t from, uint64_t first,
+                                     struct error *err) {
+  if (!x->older_from || x->older_next < first) x->older_from = x->older_next = from;
+  uint64_t begun = x->older_from;
+  struct older_step s = {x};
+  if (!repl_read_log(op, x->node->repl, x->older_next, note_older, &s, err)) return false;
+  if (x->older_from != begun) return true; // another stream has finished these entries
+  x->older_next = s.next ? BSON_MAX(x->older_next, s.next) : x->known_from;
+  if (x->older_next < x->known_from) return true;
+  x->known_from = begun;
+  x->older_from = 0;
+  return true;
 }
 
 bool late_index_end(struct operation *op, struct late_index *x, uint64_t from, uint64_t time, uint64_t *end,
@@ -78,8 +104,9 @@ bool late_index_end(struct operation *op, struct late_index *x, uint64_t from, u
   uint64_t first, last;
   repl_log_bounds(x->node->repl, &first, &last);
   if (!x->known_from) x->known_from = last + 1;
-  if (from < x->known_from && !repl_read_log(op, x->node->repl, from, note_older, x, err)) return false;
-  if (from < x->known_from) x->known_from = from;
+  if (from < x->known_from && !read_older(op, x, from, first, err)) return false;
+  *end = 0;
+  if (from < x->known_from) return true;
   *end = from;
   for (uint64_t number = block_of(from); number <= block_of(last); number++) {
     const struct block *b = map_get(x->earliest, &number, sizeof number);

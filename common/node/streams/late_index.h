@@ -16,7 +16,7 @@ void late_index_applied(struct late_index *x, uint64_t index, const bson_t *entr
 void late_index_reset(struct late_index *x); // must be called when the log is replaced
 
 // Sets *end to an index such that no applied entry from there on was decided at or before `time`. *end is at least
-// `from`. May yield.
+// `from`, except that it is 0 while older entries remain to be read. Each call reads about a megabyte of them. May yield.
 [[nodiscard]] bool late_index_end(struct operation *op, struct late_index *x, uint64_t from, uint64_t time,
                                   uint64_t *end, struct error *err);
 
