@@ -277,14 +277,14 @@ void store_replay_done(struct store *s) {
 }
 
 // Closes and syncs all files except the catalog, and lists them in the manifest. Each needs several syncs, so thousands
-// would outlast the ten seconds that Docker allows for a stop. Returns false if it has run out of time.
+// would outlast the ten seconds that Docker allows for a stop. Returns false if it has run out of time. A store with few
+// files has no limit, because only a complete close lets its next start skip the replay.
 static bool close_durably(struct store *s, bson_t *manifest) {
-  enum { SURE_FILES = 64, LIMIT_MS = 2000 };
-  int64_t end_ms = clock_mono_ms() + LIMIT_MS;
-  size_t closed = 0;
+  enum { FEW_FILES = 64, LIMIT_MS = 2000 };
+  int64_t end_ms = s->n_known > FEW_FILES ? clock_mono_ms() + LIMIT_MS : INT64_MAX;
   for (struct db *d = s->all; d; d = d->next) {
     if (d == &s->catalog) continue;
-    if (++closed > SURE_FILES && clock_mono_ms() > end_ms) return false;
+    if (clock_mono_ms() > end_ms) return false;
     struct sync_job j = {0};
     if (d->sql) db_commit(d);
     if (d->sql && d != &s->internal) store_closed(s, d);

@@ -85,7 +85,7 @@ void sync_run(void *arg) {
 }
 
 bool sync_in_pool(struct operation *op, const struct sync_job *j, struct error *err) {
-  enum { PATHS_AT_ONCE = 32 };
+  enum { PATHS_AT_ONCE = 8 };
   for (struct sync_job rest = *j; rest.databases.n || rest.files.n || rest.names.n;) {
     struct sync_job part = {0};
     struct path_list *from[] = {&rest.databases, &rest.files, &rest.names};

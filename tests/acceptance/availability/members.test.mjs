@@ -4,10 +4,11 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { longOnly } from '../../support/environment.mjs';
 import { initiate } from '../../support/manual-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { range } from '../../support/suite-cluster.mjs';
-import { newStableCluster } from '../../support/replica-set.mjs';
+import { hello, newStableCluster, restart } from '../../support/replica-set.mjs';
 
 /** Starts n members that are not initiated. Only the first one can become primary. */
 async function newSet(t, n) {
@@ -78,29 +79,30 @@ test('a primary rejects the initial sync of a release that cannot read its files
   await assert.rejects(admin.command({ _initialSyncBegin: 1, set: 'set', id: 2 }), /has format 5.*upgrade that member/);
 });
 
-const blockedSync = flag => `#define _GNU_SOURCE
+/** Restarts a member so that it runs the C statement `before` at each sync. The variable `name` has the file's path. */
+async function interceptSyncs(set, member, before) {
+  const input = `#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-static int blocked(int call, int fd) {
+static int intercept(int call, int fd) {
   char link[40], name[4096] = "";
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-  if (readlink(link, name, sizeof name - 1) > 0 && strstr(name, "raft.sqlite"))
-    while (!access("${flag}", F_OK)) usleep(10000);
+  if (readlink(link, name, sizeof name - 1) > 0) ${before}
   return syscall(call, fd);
 }
-int fsync(int fd) { return blocked(SYS_fsync, fd); }
-int fdatasync(int fd) { return blocked(SYS_fdatasync, fd); }`;
+int fsync(int fd) { return intercept(SYS_fsync, fd); }
+int fdatasync(int fd) { return intercept(SYS_fdatasync, fd); }`;
+  execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', `${set.dir}/syncs.so`, '-'], { input });
+  member.wrapper = ['env', `LD_PRELOAD=${set.dir}/syncs.so`, `ASAN_OPTIONS=${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0`];
+  await restart(member);
+}
 
 test('a secondary applies only the entries that are on its own disk', async t => {
-  const set = await newSet(t, 3), [, fast, slow] = set.members, flag = `${set.dir}/blocked`, { ASAN_OPTIONS = '' } = process.env;
-  execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', `${set.dir}/blocked.so`, '-'], { input: blockedSync(flag) });
-  await slow.stop();
+  const set = await newSet(t, 3), [, fast, slow] = set.members, flag = `${set.dir}/blocked`;
   slow.argv.push('--setParameter', 'internalLogBacklogBytes=0'); // it then reads each entry from the disk
-  Object.assign(process.env, { LD_PRELOAD: `${set.dir}/blocked.so`, ASAN_OPTIONS: `${ASAN_OPTIONS}:verify_asan_link_order=0` });
-  await slow.start();
-  Object.assign(process.env, { LD_PRELOAD: '', ASAN_OPTIONS });
+  await interceptSyncs(set, slow, `while (strstr(name, "raft.sqlite") && !access("${flag}", F_OK)) usleep(10000);`);
   const c = (await set.initiate()).collection('c');
   await c.insertOne({}, { writeConcern: { w: 3 } });
   fs.writeFileSync(flag, '');
@@ -111,4 +113,39 @@ test('a secondary applies only the entries that are on its own disk', async t =>
   fs.rmSync(flag);
   assert.equal(applied, 1);
   await until(async () => (await countOn(slow)) === 21);
+});
+
+async function fillCollections(db, n) {
+  for (const i of range(n)) await db.collection(`c${i}`).insertOne({}, { writeConcern: { w: 2 } });
+}
+
+async function countCollections(member, n) {
+  const db = (await member.client({ readPreference: 'secondaryPreferred' })).db('test');
+  return (await Promise.all(range(n).map(i => db.collection(`c${i}`).countDocuments()))).filter(count => count === 1).length;
+}
+
+test('a member that has synced many files at its stop serves reads without a primary', longOnly(), async t => {
+  const set = await newSet(t, 2), [primary, secondary] = set.members;
+  await fillCollections(await set.initiate(), 70);
+  await secondary.stop();
+  await primary.stop();
+  await secondary.launch();
+  await until(async () => (await hello(secondary)).secondary);
+  assert.equal(await countCollections(secondary, 70), 70);
+});
+
+// Two limits of two seconds leave time for 40 syncs. The others belong to the steps that were running when the time was up.
+test('a member with many files on a slow disk stops after few syncs, and loses nothing', longOnly(), async t => {
+  const set = await newSet(t, 2), [, slow] = set.members, tally = `${set.dir}/syncs`;
+  await interceptSyncs(set, slow, `for (FILE *f = fopen("${tally}", "r+"); f; f = NULL) fseek(f, 0, SEEK_END), fputc(0, f), fclose(f), usleep(100000);`);
+  await fillCollections(await set.initiate(), 200);
+  await until(async () => await countCollections(slow, 200) === 200);
+  fs.writeFileSync(tally, '');
+  assert.equal((await slow.stop()).code, 0);
+  const syncs = fs.statSync(tally).size;
+  t.diagnostic(`${syncs} syncs`);
+  assert.ok(syncs > 0 && syncs < 100, `${syncs} syncs`);
+  fs.rmSync(tally);
+  await slow.start();
+  await until(async () => await countCollections(slow, 200) === 200);
 });

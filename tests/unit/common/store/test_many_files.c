@@ -133,7 +133,7 @@ static void test_slow_stop_leaves_the_rest_to_the_log(void **state) {
   create_collections(f, SOME);
   reopen(f);
   write_all(f);
-  sync_us = 35000; // Each file needs at least one sync, so the time is up after 64 files.
+  sync_us = 35000; // Each file needs at least one sync, so the time is up before the last one.
   store_close(f->s);
   sync_us = 0;
   f->s = open_at(f->dir);
