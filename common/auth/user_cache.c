@@ -9,6 +9,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/probe.h"
+#include "common/net/remote/distance.h"
 
 enum {
   FRESH_MS = 1000,
@@ -110,7 +111,7 @@ static struct user read_user(struct operation *op, struct arena *a, const char *
   int64_t deadline_ms = op->deadline_ms;
   int32_t deadline_code = op->deadline_code;
   // Only a router needs a limit, because a member reads its own data.
-  if (c->hooks->routes) op_deadline_in(op, PATIENCE_MS, ERR_ExceededTimeLimit);
+  if (c->hooks->routes) op_deadline_in(op, with_round_trips(PATIENCE_MS, CALL_TRIPS), ERR_ExceededTimeLimit);
   e->asking++;
   bool answered = ask(op, c, id, err);
   e->asking--;

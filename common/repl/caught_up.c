@@ -1,6 +1,7 @@
 // See caught_up.h.
 #include "common/repl/caught_up.h"
 
+#include "common/net/remote/distance.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/repl_internal.h"
 
@@ -18,7 +19,7 @@ static void take_sample(struct repl *r) {
 
 // No-ops continue while a handover holds back the writes, and a member with a steady lag would never reach the last one.
 void caught_up_tick(struct repl *r) {
-  if (r->catch_up.holds_writes || loop_now_ms(r->loop) - r->catch_up.sample_ms < SAMPLE_MS) return;
+  if (r->catch_up.holds_writes || loop_now_ms(r->loop) - r->catch_up.sample_ms < with_round_trips(SAMPLE_MS, 1)) return;
   r->catch_up.required = r->catch_up.sample;
   take_sample(r);
 }

@@ -8,6 +8,7 @@
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/distance.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/delay.h"
 #include "common/repl/members/discard.h"
@@ -222,8 +223,9 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
   r->election.timeout_ms = (uint64_t)config_election_timeout(r->config);
   struct consensus_options o = {.id = r->id,
                                 .address = r->self,
-                                .election_timeout_ms =
-                                    r->election.founder ? FOUNDER_ELECTION_MS : (uint32_t)r->election.timeout_ms / 2,
+                                .election_timeout_ms = r->election.founder
+                                                           ? (uint32_t)with_round_trips(FOUNDER_ELECTION_MS, 1)
+                                                           : (uint32_t)r->election.timeout_ms / 2,
                                 .heartbeat_ms = HEARTBEAT_MS,
                                 .snapshot_timeout_ms = SNAPSHOT_TIMEOUT_MS,
                                 .max_inflight = MAX_INFLIGHT,

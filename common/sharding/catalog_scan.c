@@ -6,6 +6,7 @@
 
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/replica_set_status.h"
 
 struct scan {
@@ -87,7 +88,7 @@ static void build_find(bson_t *find, const struct catalog_query *q, const char *
   enum { CONFIRMATION_MS = 500 };
   bson_t *find = arena_bson(op->arena);
   build_find(find, q, "majority");
-  BSON_APPEND_INT32(find, "maxTimeMS", CONFIRMATION_MS);
+  BSON_APPEND_INT32(find, "maxTimeMS", (int32_t)with_round_trips(CONFIRMATION_MS, 2));
   struct error failure = {0};
   if (replica_set_call_primary(op, config, "config", find, 0, true, reply, &failure)) return true;
   *reply = NULL;

@@ -8,6 +8,7 @@
 #include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_status.h"
 #include "common/sharding/catalog_client.h"
@@ -194,7 +195,8 @@ bool shard_registry_latest(struct operation *op, struct shard_registry *g, struc
                            struct error *err) {
   struct error ignored = {0}; // If the config servers do not answer in time, the cached list is used.
   int64_t deadline_ms = op->deadline_ms;
-  op_deadline_in(op, FOLLOW_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
+  op_deadline_in(op, with_round_trips(FOLLOW_MS, CALL_TRIPS),
+                 op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
   if (replica_set_primary(g->config)) (void)shard_registry_follow(op, g, &ignored);
   op->deadline_ms = deadline_ms;
   return shard_registry_all(op, g, false, out, n, err);

@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/replica_set_status.h"
 #include "common/sharding/zone_rows.h"
 
@@ -190,7 +191,7 @@ static struct running_migration donation_of(struct arena *a, const char *shard, 
                                       const bson_t **reply, struct error *err) {
   int64_t deadline_ms = op->deadline_ms;
   int32_t code = op->deadline_code;
-  if (ms) op_deadline_in(op, ms, ERR_NetworkTimeout);
+  if (ms) op_deadline_in(op, with_round_trips(ms, CALL_TRIPS), ERR_NetworkTimeout);
   bool ok = replica_set_call_primary(op, set, "admin", body, VIEW_CALL_TIMEOUT_MS, true, reply, err);
   op->deadline_ms = deadline_ms;
   op->deadline_code = code;

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/trace.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/streams/batch_limit.h"
@@ -200,7 +201,8 @@ static struct replica_set *read_removed(struct feed *f, const struct removed_sha
   struct error unknown = {0};
   size_t n;
   int64_t left = s->until_ms - loop_now_ms(op->loop);
-  op_deadline_in(op, left > OPEN_MS ? left : OPEN_MS, ERR_ExceededTimeLimit); // applies only to this branch
+  op_deadline_in(op, BSON_MAX(left, with_round_trips(OPEN_MS, CALL_TRIPS)),
+                 ERR_ExceededTimeLimit); // applies only to this branch
   f->removed = NULL;
   struct replica_set *set = set_of(op, s->cursor->rt, f, &unknown);
   if (!removed_shards_since(op, s->cursor->rt, f->reached.ts, &removed, &n, err)) return false;

@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/remote/distance.h"
 #include "common/sharding/catalog_client.h"
 
 enum { ANSWER_MS = 2000 };
@@ -28,7 +29,7 @@ static bool look_for_write(void *ctx, struct operation *op) {
 
 static bool ask(struct operation *op, struct asking *x, size_t i, const bson_t *body, const bson_t **reply) {
   struct error ignored;
-  op_deadline_in(op, ANSWER_MS, ERR_ExceededTimeLimit); // applies only to this branch
+  op_deadline_in(op, with_round_trips(ANSWER_MS, CALL_TRIPS), ERR_ExceededTimeLimit); // applies only to this branch
   struct replica_set *set = shard_registry_at(x->rt->shards, x->shards[i].host, &ignored);
   return set != NULL && replica_set_call_primary(op, set, "admin", body, 0, true, reply, &ignored);
 }

@@ -14,6 +14,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_status.h"
 #include "common/service/requests/concern_error.h"
@@ -218,7 +219,8 @@ static void query_other_shard(struct operation *op, size_t i, void *ctx) {
     return;
   }
   int64_t deadline_ms = op->deadline_ms;
-  op_deadline_in(op, FIND_WRITERS_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
+  op_deadline_in(op, with_round_trips(FIND_WRITERS_MS, CALL_TRIPS),
+                 op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
   query_shard(op, i + 1, ctx);
   op->deadline_ms = deadline_ms;
 }

@@ -4,8 +4,9 @@
 #include <utlist.h>
 
 #include "common/net/loop/trace.h"
+#include "common/net/remote/distance.h"
 
-// This is longer than a commit between distant members, and it limits the delay that a blocked write can cause to others.
+// This is longer than a commit, and it limits the delay that a blocked write can cause to others.
 enum { PATIENCE_MS = 500 };
 
 static struct contender *writers; // those that have announced a document
@@ -51,7 +52,7 @@ static void queue_behind(struct contender *c, struct contender *leader) {
 }
 
 static int64_t patience_left(const struct contender *leader) {
-  return leader->since_ms + PATIENCE_MS - loop_now_ms(leader->loop);
+  return leader->since_ms + with_round_trips(PATIENCE_MS, CALL_TRIPS) - loop_now_ms(leader->loop);
 }
 
 bool contender_wait(struct operation *op, struct contender *c, bool *waited, struct error *err) {

@@ -9,6 +9,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/trace.h"
+#include "common/net/remote/distance.h"
 
 enum {
   SMALL_WRITE_BYTES = 4096,
@@ -18,6 +19,7 @@ enum {
   BRAKE_CHECK_MS = 25,        // a waiting write notices a released brake after this time
   NEWCOMER_MS = 25,           // the delay before a new transaction is rejected, because its client retries at once
   BRIEF_MS = 1000,            // the longest wait of a transaction's statement
+  SECTION_TRIPS = 10,         // a migration's section needs fewer round trips
   WAIT_UNKNOWN_MS = 5000,     // for a migration whose commit's outcome is unknown
   WAIT_MS = 30000,            // for any section; the client then gets ExceededTimeLimit, which its driver may retry
 };
@@ -160,7 +162,8 @@ bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struc
 }
 
 bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool many, struct error *err) {
-  int64_t end = loop_now_ms(op->loop) + BRIEF_MS;
+  int ms = (int)with_round_trips(BRIEF_MS, SECTION_TRIPS);
+  int64_t end = loop_now_ms(op->loop) + ms;
   bool ok = true;
   metadata_pin(n);
   // Stop waiting if the namespace is closed to new transactions. The statement then repeats its check, which rejects
@@ -171,7 +174,7 @@ bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool many
     WAITING(op, criticalSection, END_OF_SECTION, .on = n->ns);
     ok = left > 0 ? event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out
                   : error_set(err, ERR_ExceededTimeLimit, "The placement of %s is being changed, for more than %d ms",
-                              n->ns, BRIEF_MS);
+                              n->ns, ms);
   }
   metadata_unpin(n);
   return ok;

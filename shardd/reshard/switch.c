@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/distance.h"
 #include "common/store/catalog/successor.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/ddl/ddl_send.h"
@@ -29,10 +30,12 @@ enum {
 // The limits of one try to switch.
 enum {
   DRAIN_INITIAL_MS = 25, // new transactions and multi-document writes wait this long for the running ones
+  DRAIN_TRIPS = 10,
   DRAIN_MAX_MS = 20000,
   DRAIN_GROWS_AFTER_MS = 2000,
   BLOCK_INITIAL_MS = 20, // all writes wait this long for the last changes
-  BACKOFF_FACTOR = 3,    // between two tries, writes run this many times as long as they have waited
+  BLOCK_TRIPS = 5,
+  BACKOFF_FACTOR = 3, // between two tries, writes run this many times as long as they have waited
   BACKOFF_STEP_MS = 50,
   MAX_WAIT_MS = 3 * 60 * 1000, // exceeds the default lifetime of a transaction
 };
@@ -302,7 +305,8 @@ struct switch_state {
   // The step "look" reports operations that are older than twice this limit. The limit grows more slowly than a
   // transaction ages, so that step keeps reporting a transaction that stays open, and no write is held back for it.
   if (waited > DRAIN_GROWS_AFTER_MS)
-    s->drain_limit_ms = BSON_MIN(DRAIN_INITIAL_MS + (waited - DRAIN_GROWS_AFTER_MS) / 4, DRAIN_MAX_MS);
+    s->drain_limit_ms =
+        BSON_MIN(with_round_trips(DRAIN_INITIAL_MS, DRAIN_TRIPS) + (waited - DRAIN_GROWS_AFTER_MS) / 4, DRAIN_MAX_MS);
   for (; ms > 0; ms -= BACKOFF_STEP_MS)
     if (!reshard_check_not_aborted(s->co, err) || !op_sleep(op, BACKOFF_STEP_MS, err)) return false;
   return true;
@@ -340,8 +344,8 @@ bool switch_over(struct operation *op, struct lead *co, const bson_t *commit, co
                            .commit = commit,
                            .outcome = outcome,
                            .catch_up = {.co = co},
-                           .drain_limit_ms = DRAIN_INITIAL_MS,
-                           .block_limit_ms = BLOCK_INITIAL_MS};
+                           .drain_limit_ms = with_round_trips(DRAIN_INITIAL_MS, DRAIN_TRIPS),
+                           .block_limit_ms = with_round_trips(BLOCK_INITIAL_MS, BLOCK_TRIPS)};
   // The coordinator document contains the commit and the outcome, and a find must be able to return it.
   if (commit->len + outcome->len > DOC_MAX_BYTES / 4 * 3)
     return error_set(err, ERR_BSONObjectTooLarge, "The bounds of the new chunks and zones are too large together");

@@ -1,10 +1,13 @@
-// The links that `shardlet cut A --from B` has silenced.
+// The links that `shardlet cut A --from B` has silenced, and those that `shardlet delay` has made slow.
 //
 // The launcher shares a table in memory with its daemons, so a change also applies to a daemon that is paused or starts
 // later. The table has a row for each daemon, and a row has a bit for each port. A daemon holds back the traffic of its
 // outgoing connections to the marked ports (channel.c). The launcher marks both directions.
 //
 // Without a launcher, each daemon keeps its own list of hosts (common/service/faults/cut_state.h).
+//
+// A daemon also delays only its outgoing connections, in both directions. It always keeps its own list of these hosts
+// (common/service/faults/link_delays.h).
 #ifndef SHARDLET_NET_LINKS_H
 #define SHARDLET_NET_LINKS_H
 
@@ -30,5 +33,17 @@ void links_inherit(void);
 void link_set_cut(const char *host, bool cut);
 // Returns whether the link from this process to a daemon is cut. Any thread may call it.
 bool link_is_cut(const char *host, uint16_t port);
+
+struct link_delay {
+  const char *host;
+  int64_t ms; // the round trip, which is not 0
+};
+
+// Replaces the delays of this process's links, and copies the list. `longest_ms` covers the whole cluster.
+void links_set_delays(const struct link_delay *list, size_t n, int64_t longest_ms);
+// Returns the injected round trip between this process and "host:port", or 0. Any thread may call it.
+int64_t link_delay_ms(const char *host);
+// Returns the longest injected round trip between any two daemons, or 0. Any thread may call it.
+int64_t link_longest_delay_ms(void);
 
 #endif

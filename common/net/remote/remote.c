@@ -14,6 +14,7 @@
 #include "common/net/remote/application.h"
 #include "common/net/remote/control.h"
 #include "common/net/remote/cursor_owner.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/launcher_proof.h"
 #include "common/net/remote/pool.h"
@@ -218,6 +219,11 @@ static struct pool *pool_of(struct map *pools, const char *host) {
   return p;
 }
 
+// Extends a limit by the time that a delayed link adds to a new connection.
+static int64_t after_connecting(int64_t until_ms, const char *host) {
+  return until_ms == INT64_MAX ? until_ms : until_ms + CONNECTION_TRIPS * tolerated_delay_ms(link_delay_ms(host));
+}
+
 // Returns a connection for the exclusive use of one call. Sets *fresh if it was opened for this call.
 [[nodiscard]] static struct channel *check_out(struct operation *op, struct remotes *r, struct pool *p,
                                                const char *host, int64_t until_ms, bool patient, bool *fresh,
@@ -226,7 +232,7 @@ static struct pool *pool_of(struct map *pools, const char *host) {
   struct channel *c = pool_take_idle(p);
   if (c) return c;
   *fresh = true;
-  c = connect_new(op, r, p, host, until_ms, patient, err);
+  c = connect_new(op, r, p, host, after_connecting(until_ms, host), patient, err);
   if (c && r->closed) {
     channel_close(c);
     (void)error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
@@ -247,7 +253,7 @@ static void report_unanswered(const struct remotes *r, const char *host, const s
 }
 
 static int64_t timeout_end_ms(struct operation *op, const struct remote_command *cmd) {
-  return cmd->timeout_ms ? loop_now_ms(op->loop) + cmd->timeout_ms : INT64_MAX;
+  return cmd->timeout_ms ? loop_now_ms(op->loop) + with_round_trips(cmd->timeout_ms, REPLY_TRIPS) : INT64_MAX;
 }
 
 // Every daemon answers a handshake at once, but a command's silence means something only if notices were promised.
@@ -280,6 +286,7 @@ static int64_t timeout_end_ms(struct operation *op, const struct remote_command 
     scope->condition = "a reply from {on}";
     if (fresh && scope->call) traced_call_hear(scope->call, NULL);
     c->patient = patient;
+    if (fresh) until_ms = after_connecting(until_ms, host);
     if (patient) until_ms = timeout_end_ms(op, cmd); // The handshake may have waited for a frozen host.
     bool ok = check_cluster(op, r, c, cmd, until_ms, err) &&
               exchange_traced(op, r, c, cmd, scope->call, until_ms, sent, reply, err);

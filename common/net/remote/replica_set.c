@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/isolation.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_internal.h"
@@ -255,11 +256,15 @@ static void interrupt_silent(struct replica_set *s) {
   }
 }
 
+static int64_t replaced_timeout_ms(void) {
+  return with_round_trips(REPLACED_TIMEOUT_MS, REPLY_TRIPS); // as remote_call() extends it
+}
+
 // A hello that was sent before the member was replaced has the ordinary timeout, which would delay the waiting calls.
 static void shorten_hello(struct operation *op, void *arg) {
   struct member *m = arg;
   int64_t asked_ms = m->asked_ms;
-  if (op_sleep(op, asked_ms + REPLACED_TIMEOUT_MS - loop_now_ms(op->loop), NULL) && !m->set->closing && m->replaced &&
+  if (op_sleep(op, asked_ms + replaced_timeout_ms() - loop_now_ms(op->loop), NULL) && !m->set->closing && m->replaced &&
       asked_ms && m->asked_ms == asked_ms) {
     m->silent = true;
     interrupt_silent(m->set);
@@ -271,7 +276,7 @@ static void shorten_hello(struct operation *op, void *arg) {
 static void replace(struct member *m) {
   change_kind(m, KIND_UNKNOWN, "replaced");
   m->replaced = true;
-  if (m->asked_ms && loop_now_ms(m->set->loop) - m->asked_ms >= REPLACED_TIMEOUT_MS) {
+  if (m->asked_ms && loop_now_ms(m->set->loop) - m->asked_ms >= replaced_timeout_ms()) {
     m->silent = true;
   } else if (m->asked_ms) {
     m->set->refs++;
@@ -347,7 +352,7 @@ static void ask(struct operation *op, struct member *m) {
   struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = timeout_ms, .probe = true};
   const bson_t *reply = NULL;
   struct error err = {0};
-  int64_t start = clock_mono_us();
+  int64_t start = clock_mono_us(), delay_ms = link_delay_ms(m->host);
   m->asked_ms = loop_now_ms(op->loop);
   bool ok = remote_call(op, s->remotes, m->host, &cmd, &reply, &err);
   m->asked_ms = 0;
@@ -357,6 +362,9 @@ static void ask(struct operation *op, struct member *m) {
     return;
   }
   if (ok) {
+    // The smoothed time would need minutes to forget a delay.
+    if (delay_ms != m->delay_ms) m->rtt_ms = -1;
+    m->delay_ms = delay_ms;
     member_take_hello(m, reply, clock_mono_us() - start);
     return;
   }
@@ -395,6 +403,7 @@ static int64_t interval_ms(const struct member *m) {
   // The back-off alone paces the hellos to a member that is down.
   if (m->set->waiting) return m->down_since_ms ? 0 : WANTED_INTERVAL_MS;
   if (m->kind == KIND_UNKNOWN || m->kind == KIND_OTHER) return UNKNOWN_INTERVAL_MS;
+  if (link_delay_ms(m->host) != m->delay_ms) return BACK_OFF_MAX_MS; // Its round trip has changed.
   return remotes_waiting(m->set->remotes, m->host) ? BUSY_INTERVAL_MS : INTERVAL_MS;
 }
 

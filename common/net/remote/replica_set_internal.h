@@ -14,6 +14,7 @@ struct member {
   enum member_kind kind;
   bson_t *tags;           // NULL = none
   double rtt_ms;          // smoothed, < 0 = not measured
+  int64_t delay_ms;       // link_delay_ms() when the measurements began
   int64_t last_write_ms;  // its lastWriteDate
   int64_t last_update_ms; // the wall time of its last reply
   bool gone;              // no longer in the set

@@ -7,6 +7,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/trace.h"
 #include "common/net/loop/work.h"
+#include "common/net/remote/distance.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
 #include "common/node/transactions/internal.h"
@@ -145,10 +146,10 @@ static int64_t limit_wait(const struct operation *op, int64_t ms) {
   if (p->unresponsive_at_ms && loop_now_ms(op->loop) - p->unresponsive_at_ms < UNRESPONSIVE_MS) return true;
   if (!prepared_set_await(op, prepared_set_of(n), p, limit_wait(op, QUERY_DELAY_MS), err)) return false;
   if (p->ended || !query) return true;
-  int64_t ms = limit_wait(op, QUERY_TIMEOUT_MS);
+  int64_t timeout_ms = with_round_trips(QUERY_TIMEOUT_MS, CALL_TRIPS), ms = limit_wait(op, timeout_ms);
   bool replied = query(op, n, p->coordinator, p->lsid, p->txn_number, ms, &committed);
   if (!op_check(op, err)) return false;
-  if (!replied && ms == QUERY_TIMEOUT_MS) p->unresponsive_at_ms = loop_now_ms(op->loop);
+  if (!replied && ms == timeout_ms) p->unresponsive_at_ms = loop_now_ms(op->loop);
   return !committed || prepared_set_await(op, prepared_set_of(n), p, DELIVERY_TIMEOUT_MS, err);
 }
 
