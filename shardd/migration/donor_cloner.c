@@ -72,15 +72,16 @@ static bool scan_failed(const struct error *err) {
   return err->code != 0;
 }
 
-static int64_t batch_bytes(const struct cloner *c) {
+static int64_t batch_bytes(const struct cloner *c, int factor) {
+  if (factor > 1) return factor * tunables.migration_batch_bytes;
   int64_t n = c->bytes / 4 < CLONE_BATCH_MIN_BYTES ? CLONE_BATCH_MIN_BYTES : c->bytes / 4;
   return n < tunables.migration_batch_bytes ? n : tunables.migration_batch_bytes;
 }
 
-[[nodiscard]] static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array *out,
+[[nodiscard]] static bool fill_clone(struct operation *op, struct cloner *c, int factor, struct bson_array *out,
                                      struct error *err) {
   struct scan_row row;
-  size_t full = (size_t)batch_bytes(c);
+  size_t full = (size_t)batch_bytes(c, factor);
   while (c->scan && out->bytes < full) {
     if (!scan_next(c->scan, &row, err)) {
       if (scan_failed(err)) return false;
@@ -102,10 +103,10 @@ static int64_t batch_bytes(const struct cloner *c) {
   return true;
 }
 
-bool cloner_clone(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
+bool cloner_clone(struct operation *op, struct cloner *c, int factor, bson_t *reply, struct error *err) {
   if (!mutex_lock(op, &c->busy, err)) return false;
   struct bson_array out = BSON_ARRAY_BEGIN(reply, "objects");
-  bool ok = fill_clone(op, c, &out, err);
+  bool ok = fill_clone(op, c, factor, &out, err);
   bson_array_end(reply, &out);
   BSON_APPEND_BOOL(reply, "more", c->scan != NULL);
   mutex_unlock(&c->busy);
@@ -162,7 +163,8 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
   return true;
 }
 
-[[nodiscard]] static bool fill_mods(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
+[[nodiscard]] static bool fill_mods(struct operation *op, struct cloner *c, int factor, bson_t *reply,
+                                    struct error *err) {
   bson_t *deleted_docs = arena_bson(op->arena), *reload_docs = arena_bson(op->arena);
   struct bson_array deleted = {.bson = deleted_docs}, reload = {.bson = reload_docs};
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -170,7 +172,7 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
   err->code = 0;
   for (;;) {
     uint64_t unread = store_unread(c->collection->store);
-    if (deleted.bytes + reload.bytes >= (size_t)tunables.migration_batch_bytes ||
+    if (deleted.bytes + reload.bytes >= (size_t)(factor * tunables.migration_batch_bytes) ||
         !next_mod(c, a, &deleted, &reload, err))
       break;
     // An unreadable document must not be sent as deleted.
@@ -187,11 +189,11 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
   return true;
 }
 
-bool cloner_mods(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
+bool cloner_mods(struct operation *op, struct cloner *c, int factor, bson_t *reply, struct error *err) {
   if (!capture_ok(c->capture, err) || !mutex_lock(op, &c->busy, err)) return false;
   bool ok = c->collection->dropped
                 ? error_set(err, ERR_NamespaceNotFound, "Collection %s was dropped", c->collection->ns)
-                : fill_mods(op, c, reply, err);
+                : fill_mods(op, c, factor, reply, err);
   mutex_unlock(&c->busy);
   return ok;
 }
@@ -199,22 +201,23 @@ bool cloner_mods(struct operation *op, struct cloner *c, bson_t *reply, struct e
 // --- retryable writes ---
 
 // Reads the records that existed at the recipient's first request for them. It may yield after each page.
-[[nodiscard]] static bool read_records(struct operation *op, struct cloner *c, bson_t *records, struct error *err) {
+[[nodiscard]] static bool read_records(struct operation *op, struct cloner *c, int factor, bson_t *records,
+                                       struct error *err) {
   capture_records(c->capture); // invariant: the capture starts before the first page is read
   if (!c->records) c->records = session_scan_range(c->arena, c->sh->node.store, c->collection, c->min, c->max);
-  while (!c->records_read && records->len < (size_t)tunables.records_batch_bytes) {
+  while (!c->records_read && records->len < (size_t)(factor * tunables.records_batch_bytes)) {
     c->records_read = !session_scan_next(c->records, records);
     if (!op_yield_if_due(op, err)) return false;
   }
   return true;
 }
 
-bool cloner_sessions(struct operation *op, struct cloner *c, bson_t *reply, struct error *err) {
+bool cloner_sessions(struct operation *op, struct cloner *c, int factor, bson_t *reply, struct error *err) {
   bson_t *records = arena_bson(op->arena), *next = NULL;
   if (!mutex_lock(op, &c->busy, err)) return false;
-  bool ok = read_records(op, c, records, err);
+  bool ok = read_records(op, c, factor, records, err);
   struct bson_array out = {.bson = records, .n = bson_count_keys(records), .bytes = records->len};
-  while (ok && c->records_read && out.bytes < (size_t)tunables.records_batch_bytes &&
+  while (ok && c->records_read && out.bytes < (size_t)(factor * tunables.records_batch_bytes) &&
          (next = capture_take_record(c->capture))) {
     bson_array_add(&out, next);
     bson_destroy(next);

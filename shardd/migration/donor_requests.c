@@ -129,11 +129,12 @@ static struct migration_donor *start_donor(struct shard *sh, struct arena *a, co
 }
 
 [[nodiscard]] static bool fetch(struct request *r, bson_t *reply, struct error *err,
-                                bool (*from)(struct operation *, struct cloner *, bson_t *, struct error *)) {
+                                bool (*from)(struct operation *, struct cloner *, int, bson_t *, struct error *)) {
   struct migration_donor *d = donor_of(r, err);
   if (!d) return false;
   d->refs++;
-  bool ok = from(r->op, d->cloner, reply, err);
+  int64_t factor = BSON_MIN(BSON_MAX(doc_i64(r->body, "batchFactor", 1), 1), MOST_BATCH_FACTOR);
+  bool ok = from(r->op, d->cloner, (int)factor, reply, err);
   // After an abort, writes continue. A recipient that fetched them would report that its checksum is wrong.
   if (ok && d->doc.decision == DECISION_ABORTED)
     ok = error_set(err, ERR_Interrupted, "The donor has aborted the migration");

@@ -264,7 +264,7 @@ static void count_time(struct operation *op, struct migration_donor *d, int step
   BSON_APPEND_UTF8(cmd, "sessionId", d->doc.session_id);
   // These fields save the recipient its own requests while writes are blocked.
   BSON_APPEND_BOOL(cmd, "moreChanges", capture_count(cloner_capture(d->cloner)) > 0);
-  if (!cloner_sessions(op, d->cloner, cmd, err)) return false;
+  if (!cloner_sessions(op, d->cloner, 1, cmd, err)) return false;
   checksum_append(cmd, "checksum", tally_checksum(d->tally));
   const bson_t *report;
   if (!peer_call(op, d->sh, d->request.to, "admin", cmd, COMMIT_ON_RECIPIENT_MS, true, &report, err))

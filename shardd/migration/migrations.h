@@ -23,6 +23,8 @@
 struct migration_donor;     // donor.h
 struct migration_recipient; // recipient.h
 
+enum { MOST_BATCH_FACTOR = 12 }; // a recipient may request batches of this many times the usual size
+
 struct migrations {
   struct shard *sh;
   struct migration_donor *donor;              // the outgoing migration, or NULL

@@ -10,7 +10,6 @@
 #include "common/bson/doc.h"
 #include "common/store/session_time.h"
 #include "shardd/migration/recipient.h"
-#include "shardd/peer.h"
 
 void records_cleanup(struct record_list *l) {
   free(l->docs);
@@ -50,11 +49,9 @@ static void keep(struct arena *a, const bson_t *records, struct record_list *l) 
 
 [[nodiscard]] static bool fetch(struct operation *op, struct migration_recipient *r, struct record_list *l, bool *more,
                                 struct error *err) {
-  bson_t *cmd = arena_bson(op->arena), records;
-  BSON_APPEND_UTF8(cmd, "_getNextSessionMods", r->ns);
-  BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
-  const bson_t *reply;
-  if (!peer_call(op, r->sh, r->from_shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, err)) return false;
+  bson_t records;
+  const bson_t *reply = recipient_fetch(op, r, "_getNextSessionMods", MOST_BATCH_FACTOR, err);
+  if (!reply) return false;
   if (!doc_doc(reply, "oplog", &records)) return error_set(err, ERR_NoSuchKey, "_getNextSessionMods answered no oplog");
   *more = doc_bool(reply, "more", false);
   keep(op->arena, &records, l);

@@ -7,6 +7,7 @@
 // - Every document was either cloned or captured as a change, and the donor reads a changed document when it sends it.
 // - A change replaces the document with its `_id`, so the order of changes to different documents does not matter.
 #include "common/base/invariant.h"
+#include "common/net/remote/links.h"
 #include "common/store/catalog/description.h"
 #include "shardd/migration/recipient.h"
 
@@ -23,7 +24,10 @@
 #include "shardd/ranges/id_group.h"
 #include "shardd/ranges/range_deleter.h"
 
-enum { CLONE_FETCHES = 6 }; // the batches in flight, so that writing and syncing overlap with fetching
+enum {
+  CLONE_FETCHES = 6, // the batches in flight, so that writing and syncing overlap with fetching
+  BATCH_FACTOR = 4,  // see recipient_fetch()
+};
 
 // --- staging ---
 
@@ -52,13 +56,32 @@ enum { CLONE_FETCHES = 6 }; // the batches in flight, so that writing and syncin
   return write_commit(op, w, err);
 }
 
-[[nodiscard]] static const bson_t *fetch(struct operation *op, struct migration_recipient *r, const char *command,
-                                         struct error *err) {
+// Each batch needs a round trip to the donor and one for its commit. Between distant daemons, batches of the usual size
+// would therefore limit the speed. A throttled migration keeps them, because it is meant to be slow.
+const bson_t *recipient_fetch(struct operation *op, struct migration_recipient *r, const char *command, int factor,
+                              struct error *err) {
   bson_t *cmd = doc_of_str(op->arena, command, r->ns);
   BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
+  if (link_longest_delay_ms() && !r->throttle) BSON_APPEND_INT32(cmd, "batchFactor", factor);
   const bson_t *reply = NULL;
   // The request is never retried, because the donor does not send the same batch twice.
   return peer_call(op, r->sh, r->from_shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, err) ? reply : NULL;
+}
+
+// Returns the number of parallel fetches. A unique index allows only one writer, because displace() must see all staged
+// documents, and writers do not see each other's unapplied documents. Parallel writers would also change the order of a
+// capped collection. A throttled migration uses one writer too.
+static size_t fetches_in_flight(const struct migration_recipient *r) {
+  const struct collection *c = store_collection_by_uuid(r->sh->node.store, r->collection);
+  if (r->throttle || (c && c->traits->capped)) return 1;
+  for (size_t i = 1; c && i < c->n_indexes; i++)
+    if (c->indexes[i]->unique) return 1;
+  return CLONE_FETCHES;
+}
+
+[[nodiscard]] static const bson_t *fetch_documents(struct operation *op, struct migration_recipient *r,
+                                                   struct error *err) {
+  return recipient_fetch(op, r, "_migrateClone", fetches_in_flight(r) > 1 ? BATCH_FACTOR : MOST_BATCH_FACTOR, err);
 }
 
 struct staging {
@@ -72,7 +95,7 @@ static void stage_branch(struct operation *op, size_t i, void *ctx) {
   if (i == 0)
     s->staged = write_stage(op, s->r, &s->stage_error);
   else
-    s->r->first_batch = fetch(op, s->r, "_migrateClone", &s->fetch_error);
+    s->r->first_batch = fetch_documents(op, s->r, &s->fetch_error);
 }
 
 // Fetches the first batch while the staged file is being created.
@@ -289,7 +312,7 @@ static bool is_in_range(const struct writer *x, const bson_t *doc) {
 // Fetches and writes one batch. Sets *more if the donor has further batches.
 [[nodiscard]] static bool clone_batch(struct operation *op, struct migration_recipient *r, bool *more,
                                       struct error *err) {
-  const bson_t *reply = r->first_batch ? r->first_batch : fetch(op, r, "_migrateClone", err);
+  const bson_t *reply = r->first_batch ? r->first_batch : fetch_documents(op, r, err);
   bson_t objects;
   r->first_batch = NULL;
   if (!reply) return false;
@@ -322,17 +345,6 @@ static void clone_branch(struct operation *op, size_t i, void *ctx) {
   struct clone *c = ctx;
   struct error err = {0};
   if (!op_in_batches(op, clone_step, c, &err) && !c->error.code) c->error = err;
-}
-
-// Returns the number of parallel fetches. A unique index allows only one writer, because displace() must see all staged
-// documents, and writers do not see each other's unapplied documents. Parallel writers would also change the order of a
-// capped collection. A throttled migration uses one writer too.
-static size_t fetches_in_flight(const struct migration_recipient *r) {
-  const struct collection *c = store_collection_by_uuid(r->sh->node.store, r->collection);
-  if (r->throttle || (c && c->traits->capped)) return 1;
-  for (size_t i = 1; c && i < c->n_indexes; i++)
-    if (c->indexes[i]->unique) return 1;
-  return CLONE_FETCHES;
 }
 
 bool recipient_clone(struct operation *op, struct migration_recipient *r, struct error *err) {
@@ -401,7 +413,7 @@ struct mods {
 
 [[nodiscard]] static bool mods_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct mods *m = ctx;
-  const bson_t *reply = fetch(op, m->r, "_transferMods", err);
+  const bson_t *reply = recipient_fetch(op, m->r, "_transferMods", BATCH_FACTOR, err);
   if (!reply) return false;
   *more = doc_bool(reply, "more", false);
   m->r->new_records = doc_bool(reply, "records", false);
