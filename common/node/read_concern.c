@@ -28,7 +28,7 @@ bool node_await_times(struct request *r, struct error *err) {
   // Announce the commit point first. On a healthy set, the secondaries then report their progress before they confirm
   // the primary.
   if (majority_point_needs_announcement(repl)) majority_point_announce(repl);
-  return !repl_in_office(repl) || overlay_serves(r) || repl_confirm(r->op, repl, err);
+  return !repl_in_office(repl) || overlay_serves(r) || repl_confirm_read(r, repl, err);
 }
 
 // MongoDB confirms the primary with a no-op, so the read waits for a delayed voter even if the set is idle. A barrier is

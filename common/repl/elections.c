@@ -8,9 +8,11 @@
 #include "common/base/log.h"
 #include "common/net/loop/period.h"
 #include "common/net/loop/trace.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/repl/caught_up.h"
+#include "common/repl/distance.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
@@ -81,9 +83,10 @@ void standing_update(struct repl *r) {
   r->election.silence_ms = (uint64_t)silence_ms;
   consensus_set_step_down_delay(r->consensus, (uint32_t)silence_ms);
   election_times_note(failover_duration_ms(r), silence_ms);
-  if (failover_time_ms)
-    consensus_set_failover_delay(r->consensus,
-                                 (uint32_t)(failover_duration_ms(r) + DELAYED_RANK_MS * (int64_t)standing_rank(r, 0)));
+  if (failover_time_ms) {
+    int64_t rank_ms = with_round_trips(DELAYED_RANK_MS, 1) * (int64_t)standing_rank(r, 0);
+    consensus_set_failover_delay(r->consensus, (uint32_t)(failover_duration_ms(r) + rank_ms));
+  }
   if (changed) transport_tell(r->transport, 0);
 }
 
@@ -268,6 +271,7 @@ static void standing_fiber(struct operation *op, void *arg) {
     caught_up_tick(r);
     standing_update(r);
     check_majority(r);
+    distance_renew_lease(r);
     if (!r->election.electable) note_candidates(r);
     if (consensus_caretaker(r->consensus) || (r->pause.disk_full && r->role.leading))
       standing_hand_over(r); // it was removed, has priority 0 now, has a full disk, or is only a caretaker
@@ -365,7 +369,7 @@ bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {
 static bool expects_successor(const struct repl *r, int64_t waited_ms) {
   const struct member *m = choose_successor(r);
   if (!is_ready(r, m)) return best_successor(r, 0, 0, ELECTABLE) != NULL;
-  return waited_ms < PREFERENCE_MS && best_successor(r, 0, priority_of(r, m->address), UNHINDERED);
+  return waited_ms < with_round_trips(PREFERENCE_MS, 1) && best_successor(r, 0, priority_of(r, m->address), UNHINDERED);
 }
 
 // Waits until a successor has caught up, but not beyond the loop time `end_ms`. Returns at once if no member would take

@@ -7,7 +7,9 @@
 // The election still starts with a pre-vote, and a member that believes in the primary rejects a pre-vote. So the
 // primary is replaced only if a majority has seen it exit.
 #include "common/base/log.h"
+#include "common/net/remote/distance.h"
 #include "common/net/remote/failover_time.h"
+#include "common/repl/distance.h"
 #include "common/repl/repl_internal.h"
 
 enum {
@@ -30,7 +32,7 @@ static void record_duration(struct repl *r, const char *kind, const char *host, 
 }
 
 static void stand_early(struct repl *r, uint64_t leader, const char *host) {
-  size_t delay_ms = FIRST_DELAY_MS + RANK_DELAY_MS * standing_rank(r, leader);
+  size_t delay_ms = FIRST_DELAY_MS + (size_t)with_round_trips(RANK_DELAY_MS, 1) * standing_rank(r, leader);
   if (failover_time_ms)
     log_info("REPL", "The primary refuses connections; delaying the election", "host:s failoverTimeMillis:l", host,
              failover_duration_ms(r));
@@ -50,7 +52,7 @@ static void probe_leader(struct operation *op, void *arg) {
   bool refused = false;
   for (int i = 0; host && !refused && i < PROBES && follows(r, leader, term); i++) {
     if (i > 0 && !op_sleep(op, PROBE_PAUSE_MS, NULL)) break;
-    refused = remote_is_refused(op, r->remotes, host, PROBE_TIMEOUT_MS);
+    refused = remote_is_refused(op, r->remotes, host, with_round_trips(PROBE_TIMEOUT_MS, 1));
   }
   r->election.probing = false;
   if (!host || r->shutdown.stopping || !follows(r, leader, term)) return;
@@ -61,6 +63,7 @@ static void probe_leader(struct operation *op, void *arg) {
 }
 
 void failover_connection_closed(struct repl *r, uint64_t id) {
+  distance_end_lease(r);
   if (!r->consensus || !r->remotes || r->election.probing || id != consensus_leader(r->consensus)) return;
   const struct member *m = members_find(consensus_members(r->consensus), id);
   if (m)

@@ -31,7 +31,8 @@ enum {
   FOUNDER_ELECTION_MS = 150, // the founder's election timeout, which is short so that it is elected first
   // A snapshot message only starts an initial sync (initial_sync.h), so it can be repeated often.
   SNAPSHOT_TIMEOUT_MS = 2000,
-  MAX_INFLIGHT = 256,
+  MAX_INFLIGHT = 8192, // the unacknowledged entries for each member, which limit the writes in one round trip
+  LEASE_ROUNDS = 4,
   MAX_JOBS = 24,
   POINT_SAMPLES = 1024,
 };
@@ -254,6 +255,10 @@ struct repl {
   struct repl_pause pause;
   struct repl_barriers barriers;
   struct roll_call roll_call;
+  struct lease_round {
+    uint64_t term, round;
+    int64_t begun_ms;
+  } lease[LEASE_ROUNDS]; // the last roll calls of distance.c, newest first
   struct repl_history history;
   struct repl_jobs jobs;
   struct repl_shutdown shutdown;

@@ -20,7 +20,7 @@
   struct node *n = b->n;
   struct write *w = b->w;
   if (b->transaction) return creation_add(b->r, b->ns, arena_bson(b->op->arena), err) ? STEP_DONE : STEP_FAILED;
-  if (!batch_commit_evaluated(b, err)) return STEP_FAILED;
+  if (!batch_commit_changes(b, err)) return STEP_FAILED;
   if (n->hooks.may_create && !n->hooks.may_create(b->op, n->hooks.ctx, b->r, b->ns, err)) return STEP_FAILED;
   if (!write_await_namespace(b->op, w, b->ns, true, err)) return STEP_FAILED;
   if (store_collection(n->store, b->ns)) { // a concurrent command has created it

@@ -23,6 +23,8 @@ bool batch_error_ends_command(const struct error *err);
 
 // Calls write_admit_batch() for the command. May yield.
 [[nodiscard]] bool batch_admit(struct batch *b, bool is_bulk, struct error *err);
+// Commits the evaluated statements. A later commit must confirm the results of those that have changed nothing. May yield.
+[[nodiscard]] bool batch_commit_changes(struct batch *b, struct error *err);
 // Commits the evaluated statements, and confirms their results. May yield.
 [[nodiscard]] bool batch_commit_evaluated(struct batch *b, struct error *err);
 

@@ -6,6 +6,7 @@
 #include "common/node/internal.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/writes/dependencies.h"
+#include "common/repl/writes/limited.h"
 #include "common/repl/writes/speculative_view.h"
 #include "common/repl/writes/unawaited.h"
 
@@ -20,6 +21,7 @@ void batch_view_begin(struct batch *b) {
 struct write *batch_begin_write(const struct batch *b) {
   struct write *w = write_begin(b->op, b->n->repl);
   write_sees_overlay(w, b->view.sees_overlay);
+  if (overlay_skips_majority(b->n->repl, b->r)) write_skips_majority(w);
   return w;
 }
 

@@ -75,21 +75,25 @@ enum step batch_await_prepared(struct batch *b, const struct query *q, struct er
 
 // overlay_conclude() knows whether the write concern needs the barrier, and it keeps the result if that wait fails.
 [[nodiscard]] static bool confirm_primary(struct batch *b, struct error *err) {
-  if (!b->view.sees_overlay) return repl_confirm(b->op, b->n->repl, err);
+  if (!b->view.sees_overlay) return repl_confirm_unchanged(b->r, b->n->repl, err);
   operation_concern(b->op)->needs_barrier = true;
   return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
+}
+
+bool batch_commit_changes(struct batch *b, struct error *err) {
+  batch_end_reservation(b);
+  if (!write_commit(b->op, b->w, err)) return fail_command(b, err);
+  pending_clear(b->pending);
+  return true;
 }
 
 // invariant: a statement's result never rests on stale data. If there is no entry to commit, a barrier therefore
 // confirms that this member is still the primary.
 bool batch_commit_evaluated(struct batch *b, struct error *err) {
-  batch_end_reservation(b);
   uint64_t before = write_last_index(b->w);
+  if (!batch_commit_changes(b, err)) return false;
   bool barrier = !b->transaction; // a transaction's commit confirms the primary for all its statements
-  if (!write_commit(b->op, b->w, err) || (barrier && write_last_index(b->w) == before && !confirm_primary(b, err)))
-    return fail_command(b, err);
-  pending_clear(b->pending);
-  return true;
+  return !barrier || write_last_index(b->w) != before || confirm_primary(b, err) || fail_command(b, err);
 }
 
 // The time must be taken before the last commit, because the changes during that wait were not read. A batch that has only

@@ -1,6 +1,6 @@
 #include "common/repl/consensus/report.h"
 
-enum { REPORT_BYTES = 3 + 4 * 8 };
+enum { REPORT_BYTES = 3 + 4 * 8, STATE_PROMPT = 128 };
 enum {
   FLAG_ELECTABLE = 1,
   FLAG_DISK_FULL = 2,
@@ -40,7 +40,7 @@ static uint64_t get_u64(const uint8_t *p) {
 void report_encode(struct buf *out, const struct report *report) {
   buf_add_u32le(out, REPORT_BYTES);
   buf_add_byte(out, REPORT_KIND);
-  buf_add_byte(out, (uint8_t)report->state);
+  buf_add_byte(out, (uint8_t)((int)report->state | (report->prompt ? STATE_PROMPT : 0)));
   buf_add_byte(out, (uint8_t)((report->electable ? FLAG_ELECTABLE : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
                               (report->ping ? FLAG_PING : 0) | (report->pong ? FLAG_PONG : 0) |
                               space_flags[report->space] | (report->in_minority ? FLAG_IN_MINORITY : 0)));
@@ -53,7 +53,8 @@ void report_encode(struct buf *out, const struct report *report) {
 bool report_decode(const uint8_t *data, size_t len, struct report *out) {
   if (len != REPORT_BYTES) return false;
   *out = (struct report){
-      .state = (enum member_state)data[1],
+      .state = (enum member_state)(data[1] & ~STATE_PROMPT),
+      .prompt = data[1] & STATE_PROMPT,
       .electable = data[2] & FLAG_ELECTABLE,
       .disk_full = data[2] & FLAG_DISK_FULL,
       .space = decode_space(data[2]),

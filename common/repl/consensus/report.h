@@ -20,6 +20,7 @@ struct report {
   bool disk_full;  // the member accepts few entries; see full_disk.h
   enum space_level space;
   bool in_minority; // the member reaches too few voters to win an election
+  bool prompt;      // see distance_applies_promptly(); it is the highest bit of the state's byte
   bool ping, pong;  // a ping requests an immediate report with `pong`
 };
 

@@ -17,6 +17,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/structure.h"
 #include "common/net/remote/stream_peer.h"
+#include "common/repl/distance.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/arbiter.h"
@@ -30,6 +31,8 @@ enum {
   PENDING_BYTES = 1 << 20,  // the queue limit while a connection is being opened
   BACKLOG_BYTES = 32 << 20, // the queue limit for a member that does not read; further messages are dropped
   HELD_BYTES = 16 << 20,    // the limit on the messages that are held back while a vote is written
+  WINDOW_BYTES = 64 << 20,  // the limit on a member's unacknowledged entries, which wait in its memory
+  APPEND_ENTRIES = 256,     // the entries that are looked up or read at once
   // The size of the largest message. Appends are split at tunables.append_bytes, but a single entry can be larger.
   FRAME_BYTES = 1 << 30,
   BUSY_BYTES = 1 << 20, // a follower that has this much to write repeats its last acknowledgement
@@ -59,6 +62,7 @@ struct peer {
   int64_t round_trip_ms;                 // of the last answered ping
   int64_t diagnose_at;                   // loop_now_ms() from which a failed connection is diagnosed again
   char *mismatch;                        // why the process at `host` is not this member; NULL = no such reason is known
+  bool told_prompt;                      // `prompt` in the last report that was sent to it
   bool reported;
   const char *logged_state; // a static name; NULL while the member is down
   struct report report;
@@ -305,14 +309,14 @@ struct fetch {
 
 static void send_due(struct peer *p, struct consensus_message m);
 
-// libraft takes all entries that it has asked for as sent. If a read has covered only some of them, the others would
-// otherwise wait for the next heartbeat.
-static void send_rest(struct peer *p, struct consensus_message m) {
-  if (p->window.term != m.term || p->window.sent >= p->window.asked) return;
-  m.index = p->window.sent;
-  m.index_term = p->window.sent_term;
-  m.n_entries = 0;
-  send_due(p, m);
+// Makes `m` an append that continues the window, and returns true if entries are due. libraft takes all entries that it
+// has asked for as sent, so those that one step has not covered would otherwise wait for the next heartbeat.
+static bool continues(const struct peer *p, struct consensus_message *m) {
+  if (p->window.term != m->term || p->window.sent >= p->window.asked) return false;
+  m->index = p->window.sent;
+  m->index_term = p->window.sent_term;
+  m->n_entries = 0;
+  return true;
 }
 
 static void fetch_entries(struct operation *op, void *arg) {
@@ -323,7 +327,7 @@ static void fetch_entries(struct operation *op, void *arg) {
   f.p->reading = false;
   if (n && consensus_term(f.p->t->r->consensus) == f.m.term) {
     send_append(f.p, &f.m, entries, n);
-    send_rest(f.p, f.m);
+    if (continues(f.p, &f.m)) send_due(f.p, f.m);
   }
   for (size_t i = 0; i < n; i++) entry_unref(entries[i]);
 }
@@ -335,19 +339,28 @@ static void fetch_and_send(struct peer *p, const struct consensus_message *m) {
   if (!p->reading) free(f);
 }
 
+static bool has_room(const struct peer *p, uint64_t term) {
+  const struct repl *r = p->t->r;
+  if (!takes_entries(p) || p->reading) return false;
+  if (p->window.term != term) return true;
+  uint64_t stored = BSON_MAX(consensus_match(r->consensus, p->id), p->window.from);
+  return raft_log_bytes_after(r->log, stored) < raft_log_bytes_after(r->log, p->window.sent) + WINDOW_BYTES;
+}
+
 static void send_due(struct peer *p, struct consensus_message m) {
   struct raft_log *log = p->t->r->log;
-  struct entry *entries[MAX_INFLIGHT];
-  size_t n = 0;
-  send_window_fit(&p->window, &m, raft_log_first(log), takes_entries(p) && !p->reading ? MAX_INFLIGHT : 0);
-  while (n < m.n_entries && (entries[n] = raft_log_get(log, m.index + 1 + n))) n++;
-  if (!m.n_entries)
-    send_encoded(p, &m);
-  else if (n)
+  struct entry *entries[APPEND_ENTRIES];
+  do {
+    size_t n = 0;
+    send_window_fit(&p->window, &m, raft_log_first(log), has_room(p, m.term) ? APPEND_ENTRIES : 0);
+    while (n < m.n_entries && (entries[n] = raft_log_get(log, m.index + 1 + n))) n++;
+    if (!m.n_entries) return send_encoded(p, &m);
+    if (!n) return fetch_and_send(p, &m);
     send_append(p, &m, entries, n);
-  else
-    fetch_and_send(p, &m);
+  } while (has_room(p, m.term) && continues(p, &m));
 }
+
+static void tell_one(struct peer *p, bool pong);
 
 void transport_send(struct transport *t, const struct consensus_message *m) {
   struct peer *p = need_peer(t, m->peer, m->address);
@@ -361,6 +374,8 @@ void transport_send(struct transport *t, const struct consensus_message *m) {
     return;
   }
   if (m->kind == RAFT_MSG_APPEND_RESULT) {
+    // The leader must learn of a new lag before it counts these entries (distance_will_apply()).
+    if (!t->r->apply.mid_entry && p->told_prompt != distance_applies_promptly(t->r, p->host)) tell_one(p, false);
     p->acknowledged = (struct consensus_message){.kind = m->kind, .term = m->rejected ? 0 : m->term, .last = m->last};
     p->answered = loop_now_ms(t->r->loop);
   }
@@ -421,9 +436,11 @@ static void tell_one(struct peer *p, bool pong) {
                        .disk_full = r->pause.disk_full,
                        .space = full_disk_level(r),
                        .in_minority = r->election.in_minority,
+                       .prompt = distance_applies_promptly(r, p->host),
                        .ping = !pong && begin_ping(p),
                        .pong = pong};
   struct buf bytes = {0};
+  p->told_prompt = own.prompt;
   report_encode(&bytes, &own);
   if (p->open) encode_point(&bytes, r);
   peer_send(p, &bytes);

@@ -15,9 +15,9 @@ void overlay_start(struct repl *r, const bson_t *note);
 void overlay_stop(struct operation *op, struct repl *r);
 
 // Call these before and after the entry of a write that sees the overlay is given to proposal_send(). The first sets
-// p->publishable.
+// p->publishable. See overlay_skips_majority() for the last argument.
 void overlay_proposing(struct repl *r, struct proposal *p, const bson_t *entry);
-void overlay_proposed(struct repl *r, struct proposal *p);
+void overlay_proposed(struct repl *r, struct proposal *p, bool skips_majority);
 // Call it before the entry at `index` is applied.
 void overlay_applying(struct repl *r, uint64_t index, const struct entry *e);
 // Call it before the log is replaced from `first` on. Returns the argument for raft_log_replace(), which may be NULL.

@@ -23,6 +23,7 @@ struct publisher {
   struct overlay *overlay;            // NULL if it has not been built
   uint64_t stalled_at, stalled_term;  // the first uncommitted index and the term of the last stall
   uint64_t lost_term;                 // the term of the last published entries that were removed from the log
+  uint64_t skipping_index;            // the last entry that was published for overlay_skips_majority(), or 0
   bool withheld;                      // the newest publishable proposal was withheld from the arbiters
   bool logged;                        // the server log has the start of the current episode
   int64_t quiet_until_ms;             // see log_episode()

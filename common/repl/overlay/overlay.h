@@ -3,8 +3,9 @@
 // The store holds only committed entries, and Raft alone decides which entries survive. A client's write outside a
 // transaction proposes its entries as usual. If the set commits nothing for 200 ms, the primary *publishes* these
 // proposals, whatever their write concern. It publishes later ones at once, until the set commits again. It also
-// publishes a proposal at once if it withholds that proposal from an arbiter. All other proposals, such as DDL, commits of
-// transactions and internal writes, stay *hidden*.
+// publishes a proposal at once if it withholds that proposal from an arbiter. If the majority is distant
+// (common/repl/distance.h), it does so for a write with w: 0 or w: 1, and for all writes while that one is pending. All other
+// proposals, such as DDL, commits of transactions and internal writes, stay *hidden*.
 //
 // The *overlay* is a shared MVCC view whose own writes are the published changes, and a map of their retry records. It is
 // a cache of the published entries. It is built on demand and discarded as a whole. A reader that holds a discarded
@@ -53,6 +54,8 @@ bool overlay_is_enabled(const struct repl *r);
 void overlay_admit(const struct repl *r, const struct request *request);
 // Returns true if the request has the mark, and is no read for a write.
 bool overlay_serves(const struct request *request);
+// Returns true if such a request has w: 0 or w: 1, and the majority is distant. Its proposals are then published at once.
+bool overlay_skips_majority(const struct repl *r, const struct request *request);
 // Returns true if the request is a local read for which the overlay replaces the wait for afterClusterTime.
 bool overlay_covers_time(const struct repl *r, const struct request *request);
 // Returns the shortest wait for a commit that may end with an error. A shorter one could end before the publication.

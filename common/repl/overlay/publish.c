@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
+#include "common/repl/distance.h"
 #include "common/repl/overlay/internal.h"
 #include "common/repl/writes/limited.h"
 #include "common/store/change_reader.h"
@@ -53,6 +54,7 @@ static void remove_after(struct repl *r, struct published *before) {
   s->bytes -= p->entry->len;
   entry_unref(p->entry);
   free(p);
+  if (!s->first || s->first->index > s->skipping_index) s->skipping_index = 0;
   if (!s->first && r->consensus) consensus_set_eager(r->consensus, false);
 }
 
@@ -121,10 +123,10 @@ static void publish(struct repl *r, struct proposal *p, struct entry *e) {
   event_signal(&p->done);
 }
 
-// If an arbiter supplies the majority, every transaction ends an episode. The server log gets only some of these.
+// Episodes are frequent if an arbiter supplies the majority or if the majority is distant, so the server log gets only some.
 static void log_episode(struct repl *r) {
   struct publisher *s = r->publisher;
-  s->logged = !s->withheld || loop_now_ms(r->loop) >= s->quiet_until_ms;
+  s->logged = (!s->withheld && !s->skipping_index) || loop_now_ms(r->loop) >= s->quiet_until_ms;
   if (!s->logged) return;
   s->quiet_until_ms = loop_now_ms(r->loop) + QUIET_MS;
   log_warn("REPL", "Started to show writes that no majority has stored", "entries:l writes:l", s->entries, s->writes);
@@ -170,7 +172,7 @@ static void watch_for_stall(struct operation *op, void *repl) {
     killed = !op_sleep(op, period_ms, NULL);
     arbiters_review(r);
     commit_stall_advance(&stall, r, period_ms);
-    if (killed || stall.ms < tunables.overlay_stall_ms) continue;
+    if (killed || stall.ms < tunables.overlay_stall_ms + distance_to_majority_ms(r)) continue;
     s->stalled_at = stall.index;
     s->stalled_term = r->role.leading;
     publish_sent(r);
@@ -192,11 +194,15 @@ void overlay_proposing(struct repl *r, struct proposal *p, const bson_t *entry) 
   if (p->publishable) r->publisher->withheld = arbiters_withhold_next(r);
 }
 
-void overlay_proposed(struct repl *r, struct proposal *p) {
+// A write that reads the overlay has no speculative view. The writes that follow a w: 1 write must therefore be published
+// too, or those to one document would each need a round trip.
+void overlay_proposed(struct repl *r, struct proposal *p, bool skips_majority) {
+  struct publisher *s = r->publisher;
   if (!p->publishable) return;
   if (p->state != PROPOSAL_SENT) overlay_release(r); // the next entry of the log may be another one (rule U8)
+  if (p->state == PROPOSAL_SENT && skips_majority && repl_in_office(r)) s->skipping_index = p->index;
   start_watching(r);
-  if (r->publisher->withheld || is_stalled(r)) publish_sent(r);
+  if (s->withheld || s->skipping_index || is_stalled(r)) publish_sent(r);
 }
 
 // --- the fate of the entries ---

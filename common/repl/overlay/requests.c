@@ -7,6 +7,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/trace.h"
 #include "common/net/remote/provenance.h"
+#include "common/repl/distance.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/internal.h"
 #include "common/repl/writes/confirm.h"
@@ -60,6 +61,11 @@ static bool needs_only_primary(const struct repl *r, const bson_t *concern) {
   return iter_is_number(&w) && iter_i64(&w) <= 1;
 }
 
+bool overlay_skips_majority(const struct repl *r, const struct request *request) {
+  return overlay_serves(request) && distance_to_majority_ms(r) &&
+         needs_only_primary(r, request->has_write_concern ? &request->write_concern : NULL);
+}
+
 [[nodiscard]] static bool stepped_down(struct error *err) {
   return error_set(err, ERR_InterruptedDueToReplStateChange, "Primary stepped down while waiting for replication");
 }
@@ -84,8 +90,8 @@ static bool needs_only_primary(const struct repl *r, const bson_t *concern) {
   return true;
 }
 
-[[nodiscard]] static bool confirm_primary(struct operation *op, struct repl *r, struct error *err) {
-  return repl_confirm(op, r, err) || (err->code == ERR_NotWritablePrimary && stepped_down(err));
+[[nodiscard]] static bool confirm_primary(const struct request *request, struct repl *r, struct error *err) {
+  return repl_confirm_unchanged(request, r, err) || (err->code == ERR_NotWritablePrimary && stepped_down(err));
 }
 
 void overlay_conclude(struct repl *r, struct request *request, bson_t *reply, const struct error *failure) {
@@ -111,7 +117,7 @@ void overlay_conclude(struct repl *r, struct request *request, bson_t *reply, co
   if (!state->limit_ms) state->limit_ms = concern_commit_limit_ms(concern);
   struct error err;
   if ((!state->pending_term || await_published(op, r, state->pending_term, concern, &err)) &&
-      (!needs_barrier || confirm_primary(op, r, &err)))
+      (!needs_barrier || confirm_primary(request, r, &err)))
     return;
   if (err.code == ERR_WriteConcernFailed)
     concern_error_append_code(reply, concern, err.code);

@@ -32,4 +32,7 @@ void commit_stall_advance(struct commit_stall *stall, const struct repl *r, int6
 [[nodiscard]] bool repl_wait_quorum(struct operation *op, struct repl *r, uint64_t index, const bson_t *quorum,
                                     struct error *err);
 
+// Marks a write for which overlay_skips_majority() is true. Does not yield.
+void write_skips_majority(struct write *w);
+
 #endif

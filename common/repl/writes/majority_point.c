@@ -10,6 +10,7 @@
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/repl/consensus/transport.h"
+#include "common/repl/distance.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/members/delay.h"
 #include "common/repl/repl_internal.h"
@@ -139,10 +140,22 @@ static void move_to(struct repl *r, struct optime to, int64_t wall_ms) {
   repl_tell_news(r);
 }
 
+// Counts the other data-bearing voters that have applied the last entry or are about to.
+static size_t count_current(const struct repl *r) {
+  const struct members *all = consensus_members(r->consensus);
+  size_t n = 0;
+  for (const struct member *m = all->list; m < all->list + all->n; m++) {
+    const struct report *report = transport_report(r->transport, m->id);
+    bool is_current = report && (report->applied >= r->apply.index || distance_will_apply(r, m->id, r->apply.index));
+    n += is_current && is_other_writable_voter(r, m);
+  }
+  return n;
+}
+
 static void follow_reports(struct repl *r) {
   const struct report *reports[CONSENSUS_MAX_MEMBERS];
   size_t others = (size_t)BSON_MAX(arbiter_count_votes(r).write_majority - 1, 0);
-  if (!others)
+  if (count_current(r) >= others)
     move_to(r, last_applied(r), r->apply.last_wall_ms);
   else if (sort_reports(r, reports) >= others)
     move_to(r, reports[others - 1]->last, reports[others - 1]->wall_ms);

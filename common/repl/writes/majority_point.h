@@ -7,7 +7,8 @@
 // The point is on with realisticFailures, and while the configuration has a delayed voter (members/delay.h). It is never
 // on for config servers. The primary computes the point and sends it to the secondaries, which follow it as far as they
 // have applied. The point equals the last applied entry if it is off, and in all other states. A new primary thus
-// shows all inherited writes. No function here yields.
+// shows all inherited writes. A distant secondary can count before it has applied an entry (common/repl/distance.h). No
+// function here yields.
 #ifndef SHARDLET_REPL_MAJORITY_POINT_H
 #define SHARDLET_REPL_MAJORITY_POINT_H
 

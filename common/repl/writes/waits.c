@@ -3,12 +3,16 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/trace.h"
 #include "common/repl/consensus/transport.h"
+#include "common/repl/distance.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/confirm.h"
+#include "common/service/profiling/client.h"
+#include "common/service/requests/request.h"
 
 enum {
   REPLICATION_MS = 5, // a secondary applies its committed entries for at most this long before it asks for more
@@ -77,7 +81,7 @@ static int64_t call_roll_if_due(struct repl *r, uint64_t round) {
   calls_roll = calls_roll && may_call_roll(r);
   uint64_t term = r->role.leading, last = consensus_last(r->consensus);
   uint64_t barrier = r->barriers.begun + 1, round = r->roll_call.round + 1;
-  int64_t barrier_at = loop_now_ms(r->loop) + (calls_roll ? ROLL_CALL_MS : 0);
+  int64_t barrier_at = loop_now_ms(r->loop) + (calls_roll ? ROLL_CALL_MS + distance_to_majority_ms(r) : 0);
   WAITING(op, replication, "a majority of the replica set to confirm the primary");
   for (;;) {
     if (r->role.leading != term || !repl_in_office(r)) return not_primary(r, err);
@@ -99,6 +103,21 @@ bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
 
 bool repl_confirm(struct operation *op, struct repl *r, struct error *err) {
   return confirm(op, r, true, err);
+}
+
+// A router's write without the shard key must find every earlier attempt, so none of its steps accepts the lease.
+static bool accepts_lease(const struct request *request, const struct repl *r) {
+  return distance_has_lease(r) && request->conn && (!client_is_daemon(request) || client_has_mark(request)) &&
+         !doc_has(request->body, FOR_WRITE_FIELD) && !doc_has(request->body, "attempt");
+}
+
+bool repl_confirm_unchanged(const struct request *request, struct repl *r, struct error *err) {
+  return (accepts_lease(request, r) && repl_confirmed(r) >= consensus_last(r->consensus)) ||
+         repl_confirm(request->op, r, err);
+}
+
+bool repl_confirm_read(const struct request *request, struct repl *r, struct error *err) {
+  return accepts_lease(request, r) || repl_confirm(request->op, r, err);
 }
 
 uint64_t waits_propose_noop(struct repl *r, bool periodic) {

@@ -16,6 +16,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/trace.h"
+#include "common/net/remote/distance.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/breathe.h"
 #include "common/repl/consensus/transport.h"
@@ -39,6 +40,7 @@ enum {
   // A writer that waits for an exclusive namespace lock blocks new requests for this long at a time while transactions
   // hold it.
   ALONE_MS = 500,
+  TRANSACTION_TRIPS = 10,         // a short transaction on several shards holds its locks for fewer round trips
   LOCK_BYTES = 144,               // the memory of a lock, without its key
   NAME_BYTES = 256,               // local.oplog.rs repeats the namespace, which can be this long, in every operation
   PAUSED_RELEASE_BYTES = 1 << 20, // a write with this much memory in locks pauses while it releases them
@@ -258,7 +260,7 @@ static int32_t send_entry(struct write *w, uint64_t *ts) {
   if (code) return code;
   if (w->sees_overlay) overlay_proposing(w->repl, w->open, doc);
   bool sent = proposal_send(w->ps, w->open, doc, *ts);
-  if (w->sees_overlay) overlay_proposed(w->repl, w->open);
+  if (w->sees_overlay) overlay_proposed(w->repl, w->open, w->skips_majority);
   return sent ? 0 : ERR_NotWritablePrimary;
 }
 
@@ -399,6 +401,10 @@ void write_sees_overlay(struct write *w, bool sees) {
   w->sees_overlay = sees;
 }
 
+void write_skips_majority(struct write *w) {
+  w->skips_majority = true;
+}
+
 void write_abandon(struct write *w) {
   drop_open(w);
   write_forget_refused(w);
@@ -508,30 +514,30 @@ bool write_commit(struct operation *op, struct write *w, struct error *err) {
                      "Caused by :: Write conflict during plan execution and yielding is disabled. :: Please retry your "
                      "operation or multi-document transaction.");
   bool timed_out = false;
-  if (await_lock(op, w, HELD_WAIT_MS, &timed_out, err)) return true;
-  return !timed_out
-             ? false
-             : error_set(err, ERR_LockTimeout, "Unable to acquire the lock of a namespace within %d ms", HELD_WAIT_MS);
+  int ms = (int)with_round_trips(HELD_WAIT_MS, TRANSACTION_TRIPS);
+  if (await_lock(op, w, ms, &timed_out, err)) return true;
+  return timed_out && error_set(err, ERR_LockTimeout, "Unable to acquire the lock of a namespace within %d ms", ms);
 }
 
 // Waits for an exclusive namespace lock. An abandoned transaction must not stop other writers through this wait. They
 // are therefore blocked only half of the time, and the transaction is eventually aborted.
 [[nodiscard]] static bool wait_alone(struct operation *op, struct write *w, struct error *err) {
   int64_t patience = w->ps->patience_ms;
+  int ms = (int)with_round_trips(ALONE_MS, TRANSACTION_TRIPS);
   for (int64_t waited = 0;;) {
     bool timed_out = false;
-    if (lock_wait(op, w->refused, w->writer, w->refused_mode, ALONE_MS, &timed_out, err)) return true;
+    if (lock_wait(op, w->refused, w->writer, w->refused_mode, ms, &timed_out, err)) return true;
     if (!timed_out) return false;
     if (!lock_is_held(w->refused)) continue; // Keep blocking new requests if no transaction holds the lock.
     if (w->yields)
-      return error_set(err, ERR_LockTimeout, "A transaction has the namespace, and did not end within %d ms", ALONE_MS);
+      return error_set(err, ERR_LockTimeout, "A transaction has the namespace, and did not end within %d ms", ms);
     if ((waited += 2 * ALONE_MS) > patience) {
       lock_unwanted(w->refused);
       continue;
     }
     lock_step_back(w->refused, w->writer);
     WAITING(op, lock, "the lock on a collection, which {detail} holds", .detail = LOCK_HOLDER_TRANSACTION);
-    if (!op_sleep(op, ALONE_MS, err)) return false;
+    if (!op_sleep(op, ms, err)) return false;
     lock_intend(w->refused, w->writer);
   }
 }

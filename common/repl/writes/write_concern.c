@@ -10,6 +10,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/trace.h"
+#include "common/repl/distance.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
@@ -27,9 +28,9 @@ struct wanted {
 
 #define IF_HEALTHY UINT64_MAX
 
-// Returns true if the member has applied the entry at `index`. Every member counts if `index` is 0, and every healthy
-// member counts if it is IF_HEALTHY.
-static bool member_has(const struct repl *r, const char *host, uint64_t index) {
+// Returns true if the member has applied the entry at `index`, or if it is about to and that `suffices`. Every member counts
+// if `index` is 0, and every healthy member counts if it is IF_HEALTHY.
+static bool member_has(const struct repl *r, const char *host, uint64_t index, bool suffices) {
   if (!index) return true;
   if (!strcmp(host, r->self)) return index == IF_HEALTHY || r->apply.index >= index;
   const struct members *m = consensus_members(r->consensus);
@@ -37,7 +38,7 @@ static bool member_has(const struct repl *r, const char *host, uint64_t index) {
     if (strcmp(m->list[i].address, host) != 0) continue;
     if (index == IF_HEALTHY) return status_is_healthy(r, m->list[i].id);
     const struct report *told = transport_report(r->transport, m->list[i].id);
-    return told && told->applied >= index;
+    return (told && told->applied >= index) || (suffices && distance_will_apply(r, m->list[i].id, index));
   }
   return false;
 }
@@ -46,7 +47,7 @@ static size_t count_members(const struct repl *r, uint64_t index) {
   struct config_walk walk = {0};
   struct config_member m;
   size_t n = 0;
-  while (config_next_member(r->config, &walk, &m)) n += !m.arbiter && member_has(r, m.host, index);
+  while (config_next_member(r->config, &walk, &m)) n += !m.arbiter && member_has(r, m.host, index, false);
   return n;
 }
 
@@ -61,7 +62,7 @@ static int64_t count_values(const struct repl *r, const char *tag, uint64_t inde
     bson_t tags;
     const bson_t *doc = ITER_DOC(&walk.it);
     const char *value = doc_doc(doc, "tags", &tags) ? doc_str(&tags, tag, NULL) : NULL;
-    if (!value || !member_has(r, m.host, index)) continue;
+    if (!value || !member_has(r, m.host, index, false)) continue;
     bool known = false;
     for (int64_t i = 0; i < n; i++) known = known || !strcmp(values[i], value);
     if (!known) values[n++] = value;
@@ -74,7 +75,7 @@ static bool voters_have(const struct repl *r, uint64_t index, bool all) {
   struct config_walk walk = {0};
   struct config_member m;
   int32_t n = 0;
-  while (config_next_member(r->config, &walk, &m)) n += m.votes && !m.arbiter && member_has(r, m.host, index);
+  while (config_next_member(r->config, &walk, &m)) n += m.votes && !m.arbiter && member_has(r, m.host, index, !all);
   struct vote_counts votes = arbiter_count_votes(r);
   return n >= (all ? votes.writable : votes.write_majority);
 }

@@ -22,7 +22,7 @@ struct write {
   struct proposal **sent; // the proposals that the next commit waits for
   size_t n_sent, cap_sent;
   bool atomic, held, yields, patient;
-  bool sees_overlay;
+  bool sees_overlay, skips_majority;
   bool speculates;             // see speculative_view_enter()
   uint64_t shown_ts;           // see struct lock_owner
   uint8_t collection[16];      // see write_set_collection()
