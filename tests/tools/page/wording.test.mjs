@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { entriesOf } from '../../../common/tools/live_view/page/members.js';
 import { repairsOf } from '../../../common/tools/live_view/page/repairs.js';
 import { History, migratingElsewhere } from '../../../common/tools/live_view/page/state.js';
-import { daemonsOf, outageOf } from '../../../common/tools/live_view/page/words.js';
+import { abbreviations, daemonsOf, outageOf } from '../../../common/tools/live_view/page/words.js';
 import { claim, claims, composeEvents, probe, routers, sentences } from './events.mjs';
 
 /** Returns the page after the events, which arrive at the time 2000. */
@@ -100,4 +100,9 @@ test('a collection was sharded only if the command has ended', () => {
   const row = what => ({ type: 'change', what, ns: 'shop.orders', details: { shardKey: { k: 1 } } });
   assert.doesNotMatch(pageAfter(row('shardCollection.start')).news, /was sharded/);
   assert.match(pageAfter(row('shardCollection.start'), row('shardCollection.end')).news, /was sharded/);
+});
+
+test('the label of a narrow chunk keeps the part in which its bounds differ', () => {
+  const shortest = (...bounds) => abbreviations(...bounds).at(-2);
+  assert.deepEqual([shortest('"acme", 2024-01-01', '"globex", 2023-01-01'), shortest('"acme-corp", 2024-01-01', '"acme-corp", 2025-01-01')], ['"acme", …', '… 2024-01…']);
 });

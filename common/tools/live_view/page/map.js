@@ -7,7 +7,7 @@ import { blocksOf } from './sizes.js';
 import { staleTimes } from './state.js';
 import { drawConfig, drawRouter, stripOf } from './strips.js';
 import { drawMoves, drawTraffic } from './traffic.js';
-import { keyText, outageOf, rangeText, shortened, sizeText } from './words.js';
+import { abbreviations, keyText, outageOf, rangeText, sizeText } from './words.js';
 /** @import { Pointers } from './arrows.js' */
 /** @import { Lesson, Span } from './lessons.js' */
 /** @import { Band } from './members.js' */
@@ -405,8 +405,7 @@ export class Space {
     const titles = r.jumbo ? [`Jumbo chunk ${range}`, 'Jumbo'] : [range, range.replaceAll(' ', '')];
     const fits = (r.jumbo && h >= 56 && write(titles, 29, true, 18)) || write(titles, h < 44 ? 7 : 27, true), [min, max] = [r.min, c.ranges[i + 1]?.min].map(key => (key ? keyText(key) : 'Max'));
     const [minDay, maxDay] = [min, max].map(text => text.replace(/(?<=\d-\d\d)T[\d:.]+Z/g, '…'));
-    /** A long or compound bound loses its middle, until too little is left to be read. @param {string} text */
-    const shorter = text => [48, 36, 28, 22, 16, 12].filter(length => length < text.length).map(length => shortened(text, length));
+    const shorter = (/** @type {string} */ text) => abbreviations(text, text === min ? max : min);
     if (!fits && h >= 56 && write([min, minDay, ...shorter(min)].map(text => `${text} –`), 39, true)) write([max, maxDay, ...shorter(max), '…'], 27, true);
     else if (!fits) write([`${min} …`, minDay, ...shorter(min).map(text => `${text} …`)], h < 44 ? 7 : 27, true);
     if (h < 44 || !(measured || r.shard in c.totals)) return;

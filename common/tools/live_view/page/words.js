@@ -27,12 +27,24 @@ export const clockText = at => new Date(at).toLocaleTimeString('en-GB');
 /** Returns a bound without any abbreviation. Dates are in UTC. @param {Key} key */
 export const fullKeyText = key => key[1].replace(/"[^"]*"|new Date\((-?\d+)\)/g, (text, ms) => new Date(Number(ms)).toJSON() ?? text);
 /** Keeps both ends of a long text, because neighbouring bounds often share their start. @param {string} text @param {number} most */
-export const shortened = (text, most) => (text.length > most ? `${text.slice(0, most / 2)}…${text.slice(1 - most / 2)}` : text);
+const shortened = (text, most) => (text.length > most ? `${text.slice(0, most / 2)}…${text.slice(1 - most / 2)}` : text);
 /** Abbreviates a bound for a label. Each value is shortened separately, so that a date stays whole. @param {Key} key */
 export function keyText(key) {
   const n = key[2], text = fullKeyText(key).replace(/ObjectId\('(\w{8})\w+(\w{6})'\)/g, '$1…$2').replace(/(?<=\d-\d\d)T00:00:00\.000Z|(?<=:\d\d)\.000(?=Z)/g, '');
   if (n !== undefined && !text.includes(',')) return Math.abs(n) >= 1e15 ? n.toExponential(2).replace('e+', 'e') : n.toLocaleString('en', { maximumFractionDigits: 20, useGrouping: 'min2' });
   return shortened(text.replace(/"[^"]*"|[^", ]+/g, value => shortened(value, 24)), 64);
+}
+/**
+ * Returns ever shorter forms of a bound's text. Each shows the part in which it first differs from the chunk's other bound.
+ * @param {string} text @param {string} other
+ */
+export function abbreviations(text, other) {
+  let shared = 0;
+  while (shared < text.length && text[shared] === other[shared]) shared++;
+  return [48, 36, 28, 22, 16, 12, 9, 6].filter(length => length < text.length).map(length => {
+    const start = shared < length - 2 ? 0 : Math.max(shared - Math.floor(length / 2), 0), end = start + length - 1;
+    return `${start ? '…' : ''}${text.slice(start, end)}${end < text.length ? '…' : ''}`;
+  });
 }
 /** The bounds are written in full if their abbreviations are equal. @param {Key} min @param {Key | null} max */
 export function rangeText(min, max) {
