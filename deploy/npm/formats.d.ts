@@ -995,8 +995,8 @@ export interface RequestStep extends RequestWait {
   needs?: string;
   /** For example, the holder of a lock. */
   detail?: string;
-  /** The version that the router sent to a shard, and the shard's own version. */
-  stale?: { ns: string; shard: string; sent?: string; wanted?: string };
+  /** The version that the router sent to a shard, and the shard's own version. If the request's key has moved to another shard, `chunk` is a hash of its chunk's lower bound. */
+  stale?: { ns: string; shard: string; sent?: string; wanted?: string; chunk?: number };
 }
 
 // --- Chunks ---

@@ -16,6 +16,7 @@
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/routing/stale_log.h"
 
 static void release_routing(void *routing) {
   routing_unref(routing);
@@ -179,6 +180,7 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   struct chunk chunk;
   if (plain_key(a, p, f->filter, simple, &chunk) && !may_be_always_false(f->filter)) {
     *exact = true;
+    stale_log_note_chunk(f->op, &chunk);
     *out = one_target(a, target_shard(p, chunk.shard), n);
     return true;
   }
@@ -199,6 +201,11 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   struct targets found;
   if (!target_filter(a, owners_of(p), match, simple, &found, err)) return false;
   *exact = found.exact_key;
+  const bson_t *key;
+  if (*exact && stale_log_lacks_chunk(f->op) && shard_key_of_filter(placement_key(p), a, match, &key)) {
+    chunk_map_find(owners_of(p), bound_point(a, key), &chunk);
+    stale_log_note_chunk(f->op, &chunk);
+  }
   *n = found.n;
   *out = arena_alloc(a, found.n * sizeof **out);
   for (size_t i = 0; i < found.n; i++) (*out)[i] = target_shard(p, found.shards[i]);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/trace.h"
@@ -115,4 +116,32 @@ void stale_log_call_ends(struct operation *op, const struct request *r, const st
                          enum call_kind kind) {
   if (call->ok && kind == CALL_WRITE) check_write_errors(op, r, call);
   if (!call->ok && error_is_stale(call->err.code)) record_rejection(op, r, call, &call->err);
+}
+
+// --- the chunk of a rejected request ---
+
+static bool lacks_chunk(const struct trace_step *s) {
+  return s->stale && !doc_has(s->stale, "chunk");
+}
+
+bool stale_log_lacks_chunk(const struct operation *op) {
+  const struct trace *t = op ? operation_trace(op) : NULL;
+  for (size_t i = 0; t && t->remarkable && i < t->done.n; i++)
+    if (lacks_chunk(&t->done.at[i])) return true;
+  return false;
+}
+
+void stale_log_note_chunk(struct operation *op, const struct chunk *c) {
+  if (!stale_log_lacks_chunk(op)) return;
+  struct trace *t = operation_trace(op);
+  for (struct trace_step *s = t->done.at; s < t->done.at + t->done.n; s++) {
+    if (!lacks_chunk(s) || !strcmp(doc_str(s->stale, "shard", ""), c->shard)) continue;
+    bson_t *stale = ARENA_BCON(t->arena, "chunk", BCON_INT64(stale_log_chunk_id(c->min)));
+    (void)bson_concat(stale, s->stale);
+    s->stale = stale;
+  }
+}
+
+uint32_t stale_log_chunk_id(struct key min) {
+  return fnv1a_32(min.data, min.len);
 }

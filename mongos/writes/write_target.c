@@ -18,6 +18,7 @@
 #include "common/bson/sorted_fields.h"
 #include "common/query/time_series.h"
 #include "common/service/requests/rejection.h"
+#include "mongos/routing/stale_log.h"
 #include "mongos/writes/write_counts.h"
 
 static bool same_name(const char *a, const char *b) {
@@ -65,6 +66,7 @@ static const bson_t *as_stored(struct write_targeter *t, const bson_t *doc) {
     return error_set(err, ERR_ShardKeyNotFound, "Shard key cannot contain array values or array descendants.");
   if (!path_shard_point(t->scratch, as_stored(t, doc), k->pattern, &at, err)) return false;
   chunk_map_find(t->p->routing->chunks, at, &chunk);
+  stale_log_note_chunk(t->op, &chunk);
   single(t, chunk.shard, out);
   return true;
 }

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/tools/observer/incident_text.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/stale_log.h"
 #include "mongos/tools/live_view/internal.h"
 #include "mongos/tools/live_view/key_json.h"
 
@@ -305,6 +306,8 @@ static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
   if (doc_doc(row, "details", &details)) {
     bool is_split = doc_doc(&details, "left", &part) || doc_doc(&details, "chunk", &part);
     json_bounds(to, a, is_split ? &part : &details);
+    if (!strcmp(what, "moveChunk.from") && doc_doc(&details, "min", &part))
+      buf_printf(to, ",\"chunk\":%u", stale_log_chunk_id(bound_key(a, &part)));
     buf_printf(to, ",\"details\":");
     json_doc(to, &details);
     const char *failure = migration_failure_text(a, what, doc_str(row, "ns", ""), bounds_text(a, &details), &details);

@@ -23,16 +23,22 @@ function unknownTo(done, shard, { sent, wanted }) {
 }
 
 /**
- * Returns the migrations that can have caused a request's trouble. A record has no values of the shard key, so there
- * are several if they have all moved a chunk between the same two shards.
+ * Returns the migrations that can have caused a request's trouble. There can be several only if the record names no
+ * chunk, as for a query on a range of keys.
  * @param {RequestRecord} r @param {Event[]} rows `moveChunk.from` of config.changelog, oldest first
  */
 export function migrationsOf(r, rows) {
   const own = rows.filter(row => row.ns === r.ns && startOf(row) <= endOf(r));
-  if (['criticalSection', 'hold'].includes(r.cause?.for)) return own.filter(row => row.time >= r.start).slice(0, 1);
+  // Other shards can migrate chunks of the collection at the same time.
+  const holds = (/** @type {Event} */ { details }) => [details.from, details.to].includes(r.cause.set ?? details.from);
+  if (['criticalSection', 'hold'].includes(r.cause?.for))
+    return own.filter(row => row.time >= r.start && holds(row)).slice(0, 1);
   const rejected = r.steps.find(step => step.stale);
   if (!rejected) return [];
   const done = own.filter(row => row.details.note === 'success');
+  const { chunk = NaN } = rejected.stale;
+  const moved = done.findLast(row => row.chunk === chunk && row.details.from === rejected.set);
+  if (moved) return [moved];
   const unknown = unknownTo(done, rejected.set, rejected.stale);
   const retries = r.steps.filter(step => step.for === 'reply' && step.start > rejected.start);
   const followed = unknown.filter(row => retries.some(step => step.set === row.details.to));

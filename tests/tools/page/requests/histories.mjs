@@ -116,9 +116,12 @@ export const steps = {
   },
   'the other router has a stale table': async () => {
     const { host } = (await cluster.status()).find(m => m.set === 'mongos' && !m.host.endsWith(`:${cluster.port}`)), { orders } = await application('stale', { host });
-    await admin({ moveRange: 'shop.orders', min: { k: 30 }, max: { k: 50 }, toShard: 'sh2' });
-    await orders.findOne({ k: 40 });
-    await shows('stale', ['had a stale routing table', 'StaleConfig', 'refresh']);
+    for (const k of [30, 40, 45]) await admin({ moveRange: 'shop.orders', min: { k }, max: { k: k + 5 }, toShard: 'sh2' });
+    await orders.findOne({ k: 42 });
+    await shows('stale', ['had a stale routing table', 'StaleConfig', 'refresh', 'Show the migration']);
+    await page.locator('#stories a').first().click();
+    await says('#what', /40 – 45/);
+    await page.locator('#requests').click();
   },
   'a held commit blocks a write': async () => {
     const { client, orders } = await application('commit');

@@ -30,10 +30,11 @@ test('the headline admits that records are missing, and names its filter', () =>
 
 test('a stale request links to the migration that has moved its key', () => {
   const rows = ['sh2', 'sh3', 'sh2', 'sh4'].map((to, i) =>
-    ({ id: `m${i}`, ns: 'shop.orders', time: START - 9 + i, min: [`${i}`, `${i}`], max: [`${i + 1}`, `${i + 1}`], details: { from: 'sh1', to, note: 'success' } }));
-  const stale = (sent, retry) => record('stale', 0, [step('reply', 'sh1-1', 0, 1, { error: 13388, errorName: 'StaleConfig', stale: { sent, wanted: '5|1' } }), step('reply', retry, 2, 1)]);
+    ({ id: `m${i}`, ns: 'shop.orders', time: START - 9 + i, chunk: i, min: [`${i}`, `${i}`], max: [`${i + 1}`, `${i + 1}`], details: { from: 'sh1', to, note: 'success' } }));
+  const stale = (sent, retry, chunk) => record('stale', 0, [step('reply', 'sh1-1', 0, 1, { error: 13388, errorName: 'StaleConfig', stale: { sent, wanted: '5|1', chunk } }), step('reply', retry, 2, 1)]);
   const idsOf = (...words) => migrationsOf(stale(...words), rows).map(row => row.id).join();
   assert.deepEqual([idsOf('1|4', 'sh3-1'), idsOf('2|1', 'sh2-1'), idsOf('2|1', 'sh1-1'), idsOf('1|4', 'sh2-1')], ['m1', 'm2', 'm1', 'm0,m2']);
+  assert.deepEqual([0, 2, 7].map(chunk => idsOf('1|4', 'sh2-1', chunk)), ['m0', 'm2', 'm0,m2']);
   const r = stale('1|4', 'sh2-1');
   assert.deepEqual(originOf(r, { migrations: migrationsOf(r, rows) }).choices.map(([text]) => text), ['Migration of 0 – 1', 'Migration of 2 – 3']);
 });
