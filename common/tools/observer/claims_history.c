@@ -161,6 +161,33 @@ static void add_steps(struct search *s, const struct daemon_state *d) {
   }
 }
 
+// --- absences ---
+
+static bool begins_absence(const struct record *r) {
+  enum daemon_status state = daemon_status_parse(doc_str(r->fields, "state", NULL));
+  if (is(r, "probe")) return is_probe_failure(state);
+  return is(r, "process") && (state == DAEMON_KILLED || state == DAEMON_ENDED || state == DAEMON_PAUSED);
+}
+
+// An absence lasts until the next record of the same source, whichever state that has.
+static void add_absences(struct search *s, const struct daemon_state *d) {
+  const struct records *all = records_of(s, d->id);
+  for (size_t i = 0; i < all->n; i++) {
+    const struct record *r = &all->items[i], *next = r + 1, *end = all->items + all->n;
+    if (!begins_absence(r)) continue;
+    const char *key = arena_printf(s->a, "%s %lld", r->kind, (long long)r->time_ms);
+    struct claim *away = add_step(s, CLAIM_AWAY, d, r, key);
+    PUT(away, "state", doc_str(r->fields, "state", ""));
+    while (next < end && next->kind != r->kind) next++;
+    if (next == end) continue;
+    struct record last = *next;
+    last.time_ms = doc_double(next->fields, "returned", next->time_ms);
+    struct claim *ended = add_step(s, CLAIM_AWAY_ENDED, d, &last, key);
+    BCON_APPEND(ended->values, "away", BCON_UTF8(away->id), "state", BCON_UTF8(doc_str(r->fields, "state", "")));
+    if (has(next, "state", "unknown") && !doc_has(next->fields, "returned")) PUT(ended, "unknown", true);
+  }
+}
+
 // --- elections ---
 
 // Returns the record that began the winner's last round, or NULL if it stood on request or the record is gone.
@@ -382,6 +409,7 @@ struct claims claims_derive_history(struct arena *a, const struct evidence *e, c
   for (size_t i = 0; i < e->n; i++) {
     const struct daemon_state *d = e->daemons[i];
     if (d->is_router || !strcmp(d->set, set)) add_steps(&s, d);
+    if (!strcmp(d->set, set)) add_absences(&s, d);
   }
   for (size_t i = 0; i < e->n; i++)
     if (!strcmp(e->daemons[i]->set, set)) add_elections(&s, e->daemons[i]);

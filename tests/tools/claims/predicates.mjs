@@ -213,6 +213,12 @@ function checkDuration(truth, { name, afterMs, former, cause }, writable) {
   assert.ok(times.some(at => Math.abs(at - began) <= slack), `the last message as the primary arrived ${times.map(at => Math.round(writable.at - at)).join(' or ')} ms before`);
 }
 
+/** Returns whether a daemon was in a state of absence, for each instant that can have led to a record at a time. */
+function answersAround(truth, at, name, state) {
+  const kind = { ended: 'exited', 'cut off': 'isolated' }[state] ?? state, [before, after] = CAUSE_MS[kind] ?? [0, 0];
+  return truth.instants(at - before - precisionOf(truth), at + after + precisionOf(truth)).map(now => CONDITIONS[kind](now, { name }));
+}
+
 export const EVENTS = {
   elected(truth, claim) {
     const { values } = claim, fields = { kind: 'writable', ...values.term && { term: values.term } };
@@ -235,18 +241,25 @@ export const EVENTS = {
     assert.ok(!truth.isPunctual || !earliest || earliest <= endedAt + precisionOf(truth), `the rollback ${id} ended earlier`);
   },
   absent(truth, { at, earliest, values }) {
-    const { name, state } = values, kind = { ended: 'exited', 'cut off': 'isolated' }[state] ?? state, [before, after] = CAUSE_MS[kind] ?? [0, 0];
+    const { name, state } = values, [before, after] = CAUSE_MS[state] ?? [0, 0];
     // This claim has the time of the member's first record, which follows the start of its process.
     if (state === 'started') {
       EVENTS.restarted(truth, { at, values });
       if (truth.isComplete) recordsAt(truth, { at, values }, { kind: 'started' }, earliest);
       return;
     }
-    assert.ok(truth.instants(at - before - precisionOf(truth), at + after + precisionOf(truth)).some(now => CONDITIONS[kind](now, { name }) !== false), `it was not ${state} then`);
+    assert.ok(answersAround(truth, at, name, state).some(answer => answer !== false), `it was not ${state} then`);
     if (!truth.isComplete) return;
     const writable = truth.find({ kind: 'writable', term: values.term }).find(r => truth.daemon(r.name).set === values.set);
     const began = Math.max(...Object.values(heardBy(truth, writable)));
     assert.ok(truth.instants(began - before - PROBE_MS, writable.at + after + precisionOf(truth)).some(now => isSilent(now, { name }) !== false), 'it was present during the outage');
+  },
+  away(truth, { at, values: { name, state } }) {
+    assert.ok(answersAround(truth, at, name, state).some(answer => answer !== false), `it was not ${state} then`);
+  },
+  // An unknown end is the last time at which the absence is known to have lasted.
+  'away ended'(truth, { at, values: { name, state, unknown = false } }) {
+    assert.ok(answersAround(truth, at, name, state).some(answer => answer !== !unknown), `it was ${unknown ? 'no longer' : 'still'} ${state} then`);
   },
   votes(truth, { values }) { if (truth.isComplete) checkVotes(truth, values); },
   'router found'(truth, { at, values: { peer } }) {

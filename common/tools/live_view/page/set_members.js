@@ -1,22 +1,26 @@
 // What the records show of one member over time, for the bands of its lane. A time that no record covers is unknown.
-import { isFailure } from './set_records.js';
-/** @import { Change, Recording } from './set_records.js' */
+/** @import { Recording } from './set_records.js' */
 /** @typedef {{from: number, to: number, kind: 'exited' | 'stalled' | 'silent', word: string}} Absence */
 
 /** These records precede the one that explains a new role, but they already have that role. */
 const anticipating = ['last_append', 'vote_received'];
 
-/** @type {Record<string, Pick<Absence, 'kind' | 'word'> | undefined>} */
-const launcherStates = {
+/** The band for each state of the claim `away`. @type {Record<string, Pick<Absence, 'kind' | 'word'>>} */
+const bands = {
   killed: { kind: 'exited', word: 'killed' },
   ended: { kind: 'exited', word: 'exited' },
   paused: { kind: 'stalled', word: 'paused' },
+  unreachable: { kind: 'silent', word: 'no reply' },
+  unresponsive: { kind: 'silent', word: 'no reply' },
 };
 
-/** Returns a member's states with their ends. @param {Iterable<Change>} changes @param {string} host */
-function periodsOf(changes, host) {
-  const own = [...changes].filter(change => change.host === host).sort((a, b) => a.t - b.t);
-  return own.map(({ t, state }, i) => ({ state, from: t, to: own[i + 1]?.t ?? Infinity }));
+/** Returns the absences that the observer has claimed. @param {Recording} recording @param {string} host @returns {Absence[]} */
+function claimedAbsences({ claims }, host) {
+  const own = [...claims.values()].filter(c => c.step === 'lane' && c.values.host === host);
+  const ends = new Map(own.map(c => [c.values.away, c.t]));
+  return own
+    .filter(c => c.kind === 'away')
+    .map(c => ({ ...bands[c.values.state], from: c.t, to: ends.get(c.id) ?? Infinity }));
 }
 
 export class MemberHistory {
@@ -30,16 +34,14 @@ export class MemberHistory {
       const to = probe?.run && probe.run === run.probedAs ? Infinity : Math.max(run.seenAt, own.at(-1)?.t ?? -Infinity);
       return run.host === host ? { id, from: own[0]?.t ?? run.seenAt, to } : [];
     });
-    const launched = periodsOf(recording.archive.processes.values(), host).flatMap(({ state, from, to }) =>
-      launcherStates[state] ? { ...launcherStates[state], from, to } : [],
-    );
+    const claimed = claimedAbsences(recording, host);
+    const launched = claimed.filter(a => a.kind !== 'silent');
     const stalls = this.facts.filter(f => f.kind === 'stood_still');
-    const silences = periodsOf(recording.probeChanges, host).filter(({ state }) => isFailure(state));
     const noticed = [
       ...stalls.map(f => /** @type {const} */ ({ from: f.t - f.ms, to: f.t, kind: 'stalled', word: 'stood still' })),
-      ...silences.map(({ from, to }) => /** @type {const} */ ({ from, to, kind: 'silent', word: 'no reply' })),
+      ...claimed.filter(a => a.kind === 'silent'),
     ];
-    /** The launcher's records have exact times, so they replace the others. @type {Absence[]} */
+    /** A kill or a pause has exact times, so it hides the silence that it has caused. @type {Absence[]} */
     this.absences = [...launched, ...noticed.filter(a => !launched.some(b => a.from < b.to && b.from < a.to))];
   }
 

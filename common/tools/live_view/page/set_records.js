@@ -12,7 +12,6 @@
  * @typedef {{offset: number, error: number}} Clock Converts a process's monotonic time.
  * @typedef {{host: string, router: boolean, clock: Clock, seenAt: number, probedAs?: string, records: Map<number, Record<string, any>>}} Run
  *   One process. `seenAt` is its last sign of life, and `probedAs` is its `run` in the event `member`.
- * @typedef {{t: number, host: string, state: string}} Change A record of the launcher, or a probe with another result than the previous one.
  * @typedef {Claim & {t: number}} TimedClaim
  * @typedef {{claim: Claim, from: number, to: number}} Fault The time for which the observer has listed a claim that has a `past`.
  * @typedef {{t: number, ms: number} & Record<string, any>} ClientRequest
@@ -21,9 +20,6 @@
 /** These limits bound the memory of a page that stays open. */
 const maxRecords = 1024, maxRuns = 200, maxListed = 4000;
 const { compare } = new Intl.Collator('en', { numeric: true });
-
-/** Returns true for the role of a member that did not answer a probe. @param {string} role */
-export const isFailure = role => role === 'unreachable' || role === 'unresponsive';
 
 /** @template T @param {T[]} list @param {T} item */
 function keep(list, item) {
@@ -68,7 +64,7 @@ export class Recording {
     /** @type {Map<string, PageEvent>} The latest probe of each member. */ this.probes = new Map();
     /** @type {Map<string, Reading>} */ this.latest = new Map();
     /** @type {Reading[]} */ this.readings = [];
-    /** @type {Change[]} */ this.probeChanges = [];
+    /** The time of the last probe that had another result than the previous one. */ this.changedAt = -Infinity;
     /** @type {Map<string, TimedClaim>} The claims about the set, by their id and state. */ this.claims = new Map();
     /** @type {Fault[]} */ this.faults = [];
     /** @type {ClientRequest[]} The requests of the demonstrations. */ this.requests = [];
@@ -128,14 +124,14 @@ export class Recording {
     if (!before || before.t <= reading.t) this.latest.set(e.host, reading);
     // A busy set changes at every probe. Its stories need only the readings near records, and those of a demonstration.
     const isNear = (/** @type {{t: number} | undefined} */ x) => x && reading.t - x.t < 15000;
-    if (e.type === 'history' || isNear(this.requests.at(-1)) || isNear(this.probeChanges.at(-1))) keep(this.readings, reading);
+    if (e.type === 'history' || isNear(this.requests.at(-1)) || isNear({ t: this.changedAt })) keep(this.readings, reading);
   }
 
   /** @param {PageEvent} e @param {number} origin */
   addProbe(e, origin) {
     const t = (e.sent ?? e.at) - origin, run = this.runs.get(this.latest.get(e.host)?.run ?? '');
     if (run && e.run && (run.probedAs ??= e.run) === e.run) run.seenAt = Math.max(run.seenAt, t);
-    if (this.probes.get(e.host)?.role !== e.role) keep(this.probeChanges, { t, host: e.host, state: e.role });
+    if (this.probes.get(e.host)?.role !== e.role) this.changedAt = t;
     this.probes.set(e.host, e);
   }
 
@@ -165,7 +161,6 @@ export class Archive {
   constructor() {
     this.origin = 0;
     /** @type {Map<string, Recording>} */ this.sets = new Map();
-    /** @type {Map<string, Change>} The launcher's records, which each recording repeats. */ this.processes = new Map();
     /** @type {Map<string, string>} The launcher's name of each host. */ this.names = new Map();
     /** @type {Record<string, string>[]} */ this.routers = [];
     /** @type {RequestList | null} The daemons' latest records of troubled requests. */ this.list = null;
@@ -206,7 +201,6 @@ export class Archive {
       case 'requests': this.list = e.list; break;
       case 'member': this.of(e.set).addProbe(e, origin); break;
       case 'launcher': for (const [host, name] of e.daemons) this.names.set(host, name); break;
-      case 'process': if (!e.sameState) this.processes.set(`${e.host} ${e.time} ${e.state}`, { t: e.time - origin, host: e.host, state: e.state }); break;
       case 'claims':
         for (const claim of e.changes) this.sets.get(claim.values.set)?.addClaim(claim, origin);
         for (const recording of this.sets.values()) recording.noteFaults(e.now, e.at - origin, origin);

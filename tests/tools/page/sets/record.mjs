@@ -8,7 +8,7 @@ import { launchCluster } from '../../../support/cluster.mjs';
 import { openPage } from '../../../support/live-view.mjs';
 import { until } from '../../../support/wait.mjs';
 
-const types = ['hello', 'member', 'history', 'log', 'router_history', 'router_states', 'launcher', 'process', 'claims', 'demo_request', 'writer_set', 'writer_checked'];
+const types = ['hello', 'member', 'history', 'log', 'router_history', 'router_states', 'launcher', 'claims', 'demo_request', 'writer_set', 'writer_checked'];
 
 /** Each history has the options of its cluster, and its faults. `after` causes a fault and waits for a kind of claim. */
 const histories = {

@@ -31,7 +31,7 @@ test('every stored history is drawn without a fault, also if it ends early or la
   for (const file of fs.readdirSync(folder)) assert.deepEqual(storiesIn(readHistory(new URL(file, folder))).flatMap(storyProblems), [], file);
   const ends = three.flatMap((e, i) => (e.type === 'claims' ? [i + 1] : []));
   for (const end of ends) assert.deepEqual(storiesIn(three.slice(0, end)).slice(-1).flatMap(storyProblems), [], `after ${end} events`);
-  for (const type of ['history', 'log', 'process', 'router_history']) assert.deepEqual(storiesIn(three.filter(e => e.type !== type)).flatMap(storyProblems), [], `without ${type}`);
+  for (const type of ['history', 'log', 'router_history']) assert.deepEqual(storiesIn(three.filter(e => e.type !== type)).flatMap(storyProblems), [], `without ${type}`);
 });
 
 test('the checks find overlapping labels and backward arrows', () => {
@@ -68,10 +68,12 @@ test('an outage shows the step-down, and the next election shows the restarts th
   for (const name of ['sh1-2', 'sh1-3']) assert.match(bandsOf(election, name), /^killed.*secondary/);
 });
 
-test('a lane says "killed" or "paused" only if the launcher has recorded it', () => {
+test('the absences on a lane and their ends are claims', () => {
   const bands = events => mainStories(events).slice(0, 2).map(story => bandsOf(story, electionOf(story).values.former)).join('\n');
-  assert.match(bands(three), /killed.*\n.*paused for/);
-  assert.doesNotMatch(bands(three.filter(e => e.type !== 'process')), /killed|paused/);
+  const without = kind => three.map(e => (e.type === 'claims' ? { ...e, changes: e.changes.filter(c => c.kind !== kind) } : e));
+  assert.match(bands(three), /killed.*secondary\n.*paused for.*secondary$/);
+  assert.doesNotMatch(bands(without('away')), /killed|paused|no reply/);
+  assert.match(bands(without('away ended')), /killed\n/);
 });
 
 test('only a check of the writer after the failover shows that no write was lost', () => {
