@@ -179,7 +179,8 @@ static void add_sample(struct evidence *e, struct daemon_state *d, const bson_t 
   if (sent_ms < d->sent_ms - CLOCK_STEP_MS) forget_times(e);
   d->failed_ms = fails ? doc_i64(sample, "failed", received_ms) : 0;
   bool has_returned = failed && (!fails || doc_i64(sample, "answered", 0) > d->received_ms);
-  if (has_returned) note_state(e, d->id, "probe", DAEMON_UNKNOWN, d->received_ms, !fails && d->sent_ms ? received_ms : 0);
+  if (has_returned)
+    note_state(e, d->id, "probe", DAEMON_UNKNOWN, d->received_ms, !fails && d->sent_ms ? received_ms : 0);
   if (fails && (!failed || has_returned)) note_state(e, d->id, "probe", role, d->failed_ms, 0);
   if (d->probed && (role != d->probed || peers_see != d->peers_see || is_new_process))
     note_change(e, d, fails && !failed ? d->failed_ms : received_ms);
@@ -284,7 +285,8 @@ static void update_row(struct evidence *e, const bson_t *doc, const char *const 
   int64_t changed_ms = row->state ? when.latest_ms : when.earliest_ms;
   if (state != row->state || pid != row->pid) {
     if (row->state && !when.earliest_ms) // The record of this change is missing.
-      note_state(e, doc_str(doc, f[0], ""), "process", DAEMON_UNKNOWN, BSON_MAX(e->launcher_ms, row->since.latest_ms), 0);
+      note_state(e, doc_str(doc, f[0], ""), "process", DAEMON_UNKNOWN, BSON_MAX(e->launcher_ms, row->since.latest_ms),
+                 0);
     row->resumed = doc_bool(doc, "resumed", false);
     row->since = (struct span){row->resumed && state != DAEMON_RUNNING ? 0 : when.earliest_ms, when.latest_ms};
     row->changed_ms = changed_ms;

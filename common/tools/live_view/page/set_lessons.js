@@ -123,7 +123,8 @@ export function absencesText(e) {
 
 /** @param {Details} e @returns {Passage} */
 export function suspicionPassage(e) {
-  const steps = claimsIn(e, e.heard, e.end).filter(c => c.step && !['write', 'lane'].includes(c.step) && c.kind !== 'absent');
+  const isTold = (/** @type {TimedClaim} */ c) => c.step && !['write', 'lane'].includes(c.step) && c.kind !== 'absent';
+  const steps = claimsIn(e, e.heard, e.end).filter(isTold);
   return [e.followed ? 'The records of the winner are missing' : 'The members exchange messages', textOf(steps)];
 }
 

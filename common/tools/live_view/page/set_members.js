@@ -14,7 +14,7 @@ const bands = {
   unresponsive: { kind: 'silent', word: 'no reply' },
 };
 
-/** Returns the absences that the observer has claimed. @param {Recording} recording @param {string} host @returns {Absence[]} */
+/** @param {Recording} recording @param {string} host @returns {Absence[]} */
 function claimedAbsences({ claims }, host) {
   const own = [...claims.values()].filter(c => c.step === 'lane' && c.values.host === host);
   const ends = new Map(own.map(c => [c.values.away, c.t]));
