@@ -2,7 +2,7 @@
 #
 # For users:
 #   make run           install the required packages, build, and start a cluster (PORT=27017 DATA=data SHARDS=2)
-#                      MEMBERS=3: replica sets of 3 members;  ROUTERS=2: two routers
+#                      MEMBERS=3: replica sets of 3 members;  ROUTERS=2: two routers;  REGIONS=us,eu,ap: three regions
 #                      BIND=ADDRESS: accept other machines; set a root password first (deploy/docs/security.md)
 #   make stop          stop the cluster
 #   make revive        restart the daemons that were killed

@@ -45,6 +45,7 @@ x-daemon: &daemon
     FAULTS: ${FAULTS:-1}
     REALISTIC: ${REALISTIC:-}
     ROLLBACKS: ${ROLLBACKS:-}
+    REGIONS: ${REGIONS:-}
     SHARDLET_NOSCRIPTING: ${SHARDLET_NOSCRIPTING:-}
     SHARDLET_MEMBER_OPTIONS: ${MEMBER_OPTIONS:-}
     SHARDLET_KEY_FILE: /var/lib/shardlet/key # generated if there is a password

@@ -8,6 +8,7 @@
 # PORT (of the router, 27017; 0: a free one), DATA (data), BIN (build), SHARDS (2), MEMBERS (of the config set and of each
 # shard, 1 to 7; 1), ROUTERS (1), BIND (the router's addresses, 127.0.0.1). Further routers take the ports before PORT, and the
 # other daemons take the ports after it. SHARDS=0 starts a plain replica set, which has 3 members by default.
+# REGIONS, such as us,eu,ap, deals out the members and the routers.
 # REALISTIC, ROLLBACKS and FAULTS are 0 or 1, and the data directory keeps them. A root password turns on access control.
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
@@ -23,10 +24,11 @@ case ${1:-} in
   start)
     exec "$program" up --as-make --programs "$bin" --data "$data" ${PORT:+--port "$PORT"} ${SHARDS:+--shards "$SHARDS"} \
       ${MEMBERS:+--members "$MEMBERS"} ${ROUTERS:+--routers "$ROUTERS"} ${BIND:+--bind "$BIND"} \
+      ${REGIONS:+--regions "$REGIONS"} \
       ${REALISTIC:+"--realistic=$REALISTIC"} ${ROLLBACKS:+"--rollbacks=$ROLLBACKS"} \
       ${FAULTS:+--setParameter "enableTestCommands=$FAULTS"}
     ;;
   stop) exec "$program" down --data "$data" ;;
   revive) exec "$program" revive --data "$data" ;;
-  *) sed -n '2,11p' "$0"; exit 2 ;;
+  *) sed -n '2,12p' "$0"; exit 2 ;;
 esac

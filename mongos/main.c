@@ -28,6 +28,7 @@
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
 #include "common/service/quiesce_mode.h"
+#include "common/service/regions.h"
 #include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/session_commands.h"
@@ -302,6 +303,9 @@ static void tear_down(struct operation *op, struct router *rt) {
   if (rt->config_string == NULL) {
     return error_set(err, ERR_BadValue, "mongos needs its config servers: --configdb SET/HOST:PORT");
   }
+  const char *region = options_string(o, "region", NULL);
+  if (region && !region_check_name(region, err)) return error_prefix(err, "--region");
+  own_region_set(region);
   const char *const *shards = split_list(rt->arena, options_string(o, "addShards", ""), ";");
   if (!check_shards(rt->arena, shards, err)) return false;
   cursor_memory_init(&rt->cursor_memory, &rt->parameters);

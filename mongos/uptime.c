@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
+#include "common/service/regions.h"
 #include "common/service/start_note.h"
 #include "common/sharding/catalog_client.h"
 #include "mongos/analysis/sampler.h"
@@ -33,7 +34,9 @@ static bson_t *uptime_command(struct router *rt, struct arena *a) {
   bson_append_date_time(&set, "ping", -1, now);
   bson_append_int64(&set, "up", -1, (now - rt->started_ms) / 1000);
   bson_append_bool(&set, "waiting", -1, true);
+  if (own_region()) BSON_APPEND_UTF8(&set, REGION_FIELD, own_region());
   bson_append_document_end(&u, &set);
+  if (!own_region()) BCON_APPEND(&u, "$unset", "{", REGION_FIELD, BCON_BOOL(true), "}");
   BCON_APPEND(&u, "$setOnInsert", "{", "created", BCON_DATE_TIME(rt->started_ms), "}");
   bson_append_document_end(&entry, &u);
   bson_append_bool(&entry, "upsert", -1, true);

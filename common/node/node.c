@@ -28,6 +28,7 @@
 #include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/writes/majority_point.h"
+#include "common/service/regions.h"
 #include "common/service/session_commands.h"
 #include "common/tools/observer/member_command.h"
 #include "common/service/process_commands.h"
@@ -363,6 +364,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
                      COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
   faults_read_options(o->options);
+  regions_option = options_string(o->options, "regions", NULL);
   if (!parameters_from_options(&n->parameters, o->options, err)) return false;
   rollbacks_imply_realistic();
   failover_time_apply_default();

@@ -7,6 +7,7 @@
 
 #include "common/repl/members/standalone.h"
 #include "common/service/options/option_effects.h"
+#include "common/service/regions.h"
 
 enum { DEFAULT_PORT_SHARD = 27018, DEFAULT_PORT_CONFIG = 27019, MAX_LISTED = 64 };
 
@@ -29,6 +30,17 @@ const char *node_set_name(const struct options *o) {
   return node_runs_init_scripts() ? STANDALONE_SET : options_string(o, "replSet", STANDALONE_SET);
 }
 
+[[nodiscard]] static bool check_regions(const struct options *o, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *list = options_string(o, "regions", NULL);
+  size_t members;
+  if (!list) return true;
+  (void)node_initiate_hosts(a, o, &members);
+  if (!members) return error_set(err, ERR_BadValue, "--regions needs --initiate, whose members it deals out");
+  return (regions_check_names(a, list, err) && regions_check_size(list, members, err)) ||
+         error_set(err, err->code, "--regions (REGIONS): %s", arena_strdup(a, err->message));
+}
+
 bool node_options_check(const char *program, const struct options *o, struct error *err) {
   const char *set = options_string(o, "replSet", NULL);
   if (!options_has(o, "dbpath"))
@@ -37,6 +49,7 @@ bool node_options_check(const char *program, const struct options *o, struct err
     return error_set(
         err, ERR_BadValue,
         "--storageEngine accepts only \"wiredTiger\", for compatibility; shardlet always stores data in SQLite");
+  if (!check_regions(o, err)) return false;
   if (node_is_standalone(o)) return check_role(program, o, err);
   if (!set) return error_set(err, ERR_BadValue, "--replSet is missing: give the name of this member's replica set");
   if (!*set || strpbrk(set, "/,;"))

@@ -15,6 +15,7 @@
 #include "common/repl/distance.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/arbiter.h"
+#include "common/repl/members/region_tags.h"
 #include "common/repl/repl_internal.h"
 #include "common/service/faults/write_stall.h"
 #include "common/repl/retire.h"
@@ -72,7 +73,8 @@ void standing_update(struct repl *r) {
   arbiter_follow_config(r);
   double priority = r->config ? priority_of(r, r->self) : 1;
   bool preferred = !r->members.arbiter && (priority > 0 || (priority == 0 && lacks_successor(r)));
-  bool electable = preferred && !r->forced.left_behind && !r->forced.asking && !standing_obstacle(r),
+  bool electable = preferred && !r->forced.left_behind && !r->forced.asking && !standing_obstacle(r) &&
+                   !region_tags_defer_election(r),
        changed = electable != r->election.electable;
   r->members.removed = priority < 0 || r->forced.left_behind;
   r->election.electable = electable;

@@ -13,6 +13,7 @@
 #include "common/repl/members/delay.h"
 #include "common/repl/members/discard.h"
 #include "common/repl/members/initial_sync.h"
+#include "common/repl/members/region_tags.h"
 #include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/overlay/hooks.h"
@@ -35,7 +36,8 @@ struct opening {
   const char *dbpath;
   struct log_file *file;
   struct log_found found;
-  bson_t *identity, *config, *position, *generation, *former, *left_behind, *log_size, *rollbacks, *script_data;
+  bson_t *identity, *config, *position, *generation, *former, *left_behind, *log_size, *rollbacks, *script_data,
+      *regions;
   struct error err;
   bool ok;
 };
@@ -54,6 +56,7 @@ static void open_job(void *arg) {
   (void)log_file_note(o->file, GENERATION_NOTE, &o->generation);
   (void)log_file_note(o->file, ROLLBACKS_NOTE, &o->rollbacks);
   (void)log_file_note(o->file, SCRIPT_DATA_NOTE, &o->script_data);
+  (void)log_file_note(o->file, REGIONS_NOTE, &o->regions);
   o->ok = true;
 }
 
@@ -72,6 +75,7 @@ static void opening_free(struct opening *o) {
   bson_destroy(o->log_size);
   bson_destroy(o->rollbacks);
   bson_destroy(o->script_data);
+  bson_destroy(o->regions);
 }
 
 static const char *stored_set(const struct opening *o) {
@@ -246,6 +250,7 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
   r->forced.asking = r->remotes && !r->election.founder && config_members(r->config) > 1;
   roles_set_state(r, MEMBER_STARTUP2);
   pacing_start(r);
+  region_tags_start(r);
   standing_start(r);
   membership_start(r);
   removal_start(r);
@@ -286,6 +291,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
   uint64_t generation = opening.generation ? (uint64_t)doc_i64(opening.generation, "n", 0) : 0;
   r->sync = initial_sync_new(generation, opening.identity && doc_bool(opening.identity, "joining", false));
   take_log_size(r, opening.log_size, o);
+  region_tags_open(r, opening.regions);
   bool member = r->id != 0, ok = true;
   if (member) {
     if (!awaits_initiation(&opening, r->set_name)) take_config(r, config_load(r, op->arena), &opening);
@@ -334,6 +340,7 @@ static void repl_free(struct repl *r) {
   consensus_free(r->consensus);
   proposals_free(&r->proposals);
   record_ring_free(&r->history.ring);
+  free(r->regions.former);
   bson_destroy(r->config);
   free(r->set_name);
   free(r->program);

@@ -46,6 +46,7 @@ struct script_data;
 #define GENERATION_NOTE "generation"  // {n}: the generation of the data directory
 #define CONFIG_NOTE "config"          // a configuration that is in force before it is stored as a document
 #define LOG_SIZE_NOTE "logSize"       // {bytes} or {given}: see take_log_size()
+#define REGIONS_NOTE "regions"        // {list}: see members/region_tags.h
 #define FORMER_NOTE "former"          // {id, term}: see struct repl_forced
 #define LEFT_BEHIND_NOTE "leftBehind" // {id}: the id of the set whose forced configuration has excluded this member
 
@@ -96,6 +97,12 @@ struct repl_election {
   int minority_checks;  // consecutive checks without a leader and a majority; it stops at the check that logs this
   struct elections metrics;
   struct takeover_backoff backoff;
+};
+
+// The option --regions (members/region_tags.h).
+struct repl_regions {
+  char *former;            // the last list that was in force, or NULL
+  int64_t defers_until_ms; // loop_now_ms()
 };
 
 // The index that a successor must have applied (caught_up.h).
@@ -248,6 +255,7 @@ struct repl {
   struct repl_election election;
   struct repl_catch_up catch_up;
   struct repl_members members;
+  struct repl_regions regions;
   struct repl_delay delay;
   struct repl_point point;
   struct repl_forced forced;

@@ -13,6 +13,9 @@ static const struct option cluster_options[] = {
     NUMBER("members", "N", 1, MAX_MEMBERS,
            "Number of members in each replica set, from 1 to 7 (default: 1, or 3 with --chaos or --shards 0)."),
     NUMBER("routers", "N", 1, MAX_ROUTERS, "Number of routers, from 1 to 16 (default: 1)."),
+    LIST("regions", "LIST",
+         "Regions to which the members of each replica set and the routers are dealt in turn, such as us,eu,ap. The "
+         "primaries start in the first one. The cluster keeps them."),
     NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes, up to 1024. The cluster keeps it (default: 128)."),
     NUMBER("oplogSize", "MB", 1, 1 << 20,
            "Size of the log that each member keeps for change streams, in megabytes (default: 256)."),
@@ -146,6 +149,7 @@ const struct option_variable option_variables[] = {
     {"config", "SHARDLET_CONFIG"},
     {"advertise", "SHARDLET_ADVERTISE"},
     {"routers", "SHARDLET_ROUTERS"},
+    {"regions", "SHARDLET_REGIONS"},
     {"setParameter", "SHARDLET_SET_PARAMETER"},
     {"shardAll", "SHARDLET_SHARD_ALL"},
     {"shardKey", "SHARDLET_SHARD_KEY"},

@@ -8,6 +8,7 @@
 #
 # REALISTIC, ROLLBACKS and FAULTS set the parameters realisticFailures, rollbacks and enableTestCommands of every server.
 # shardlet.sh passes them to `shardlet up` and `shardlet test`.
+# REGIONS becomes --regions of the cluster or of a member, and --region of a router in compose.yaml.
 # compose.yaml also sets SHARDLET_MEMBER_OPTIONS and SHARDLET_KEY_FILE.
 # If it starts as root, it gives the data folder to the user shardlet and continues as that user.
 set -euo pipefail
@@ -198,8 +199,10 @@ run_cluster() {
   warn_of_compose_variables
   ! has_option --shards || warn_of_ignored "the command has --shards." SHARDS
   ! has_option --members || warn_of_ignored "the command has --members." MEMBERS
+  ! has_option --regions || warn_of_ignored "the command has --regions." REGIONS
   pass_faults_to_launcher "$@"
   arguments=(shardlet up --data "$data" --forgetSettings ${SHARDS:+--shards "$SHARDS"} ${MEMBERS:+--members "$MEMBERS"} "${@:2}")
+  [[ -z ${REGIONS:-} ]] || has_option --regions || arguments+=(--regions "$REGIONS")
   [[ -z $root_name ]] || has_option --auth || arguments+=(--auth)
   count_ready_messages has_cluster_data "$data"
   if needs_initialization "$data" has_cluster_data "$data"; then initialize_cluster "$data"; fi
@@ -238,6 +241,7 @@ run_server() {
   require_root_login
   count_ready_messages has_server_data "$data"
   if needs_initialization "$data" has_server_data "$data"; then initialize_server "$data"; fi
+  add_regions
   add_parameters
   SHARDLET_READY_MESSAGES=$ready_messages exec "${arguments[@]}"
 }
@@ -250,6 +254,19 @@ add_member_options() {
   mapfile -t -O ${#arguments[@]} arguments <<<"$words"
 }
 
+# Turns REGIONS into an option. The routers of compose.yaml are dealt out in the order of their list.
+add_regions() {
+  local regions routers i
+  if [[ -z ${REGIONS:-} ]] || has_option --regions --region; then return; fi
+  if has_option --initiate; then arguments+=(--regions "$REGIONS") && return; fi
+  IFS=, read -ra regions <<<"$REGIONS"
+  IFS=, read -ra routers <<<"${SHARDLET_COMPOSE_ROUTERS:-}"
+  for i in "${!routers[@]}"; do
+    if [[ ${routers[i]%:*} == "$HOSTNAME" ]]; then arguments+=(--region "${regions[i % ${#regions[@]}]}") && return; fi
+  done
+  say "REGIONS is ignored, because the command has no --initiate. Give a router the option --region."
+}
+
 # Runs mongos, shardd or configsvr with the given options.
 run_daemon() {
   add_member_options
@@ -259,6 +276,7 @@ run_daemon() {
   [[ -z $(init_scripts) ]] || say "The files in $INIT_FOLDER are ignored: only mongod and the default cluster run them."
   use_shared_key
   require_root_login
+  add_regions
   add_parameters
   exec "${arguments[@]}"
 }
@@ -268,7 +286,7 @@ run_other() {
   if [[ $* =~ $STARTS_SERVER && $* != *entrypoint.sh* ]]; then
     [[ ${BASH_REMATCH[2]} == shardlet* ]] ||
       warn_of_ignored "the container's own command starts the server. Run it through docker-entrypoint.sh." FAULTS REALISTIC ROLLBACKS
-    warn_of_ignored "the container has a command of its own. Only the default command and 'cluster' read it." SHARDS MEMBERS
+    warn_of_ignored "the container has a command of its own. Only the default command and 'cluster' read it." SHARDS MEMBERS REGIONS
   fi
   unset SHARDLET_ENTRY_POINT
   exec "$@"

@@ -147,7 +147,7 @@ initialize_server() {
   fi
   begin_initialization "$data"
   # Scripts for MongoDB's image expect a server without access control and without required TLS.
-  without_options --auth --keyFile= --bind_ip_all --bind_ip= --tlsMode= --sslMode= --fork --initiate=
+  without_options --auth --keyFile= --bind_ip_all --bind_ip= --tlsMode= --sslMode= --fork --initiate= --regions=
   [[ -z $(setting tlsCertificateKeyFile certificateKeyFile) ]] || temporary+=(--tlsMode allowTLS)
   mapfile -t scripts < <(init_scripts)
   if [[ -n $(setting replSet replSetName) ]] && ! initiates_set "${scripts[0]}"; then

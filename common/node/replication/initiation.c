@@ -13,6 +13,7 @@
 #include "common/bson/doc_array.h"
 #include "common/node/internal.h"
 #include "common/repl/members/config.h"
+#include "common/service/regions.h"
 
 enum {
   ASK_MS = 2000,
@@ -61,6 +62,8 @@ static const bson_t *initial_config(struct arena *a, const struct initiation *i)
     bson_array_begin_doc(&members, &member);
     BSON_APPEND_INT32(&member, "_id", (int32_t)k);
     BSON_APPEND_UTF8(&member, "host", i->hosts[k]);
+    if (regions_option)
+      BCON_APPEND(&member, "tags", "{", REGION_FIELD, BCON_UTF8(regions_deal(a, regions_option, k)), "}");
     bson_array_end_doc(&members, &member);
   }
   bson_array_end(config, &members);

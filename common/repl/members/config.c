@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/delay.h"
+#include "common/repl/members/region_tags.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
@@ -39,6 +40,7 @@ static void take_over(struct repl *r, const bson_t *config, bool unwritten) {
   if (!r->consensus) return;
   addresses_follow(r);
   delay_follow_config(r);
+  region_tags_follow_config(r);
   consensus_set_election_timeout(r->consensus, (uint32_t)r->election.timeout_ms / 2);
   standing_update(r);
 }

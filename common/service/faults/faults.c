@@ -27,6 +27,7 @@
 #include "common/service/faults/write_stall.h"
 #include "common/service/profiling/client.h"
 #include "common/service/quiesce_mode.h"
+#include "common/service/regions.h"
 
 enum { STALL_MAX_MS = 20000 }; // outlasts an election under realisticFailures
 
@@ -250,6 +251,7 @@ void faults_extend_state(void (*append)(void *ctx, bson_t *reply), void *ctx) {
   BCON_APPEND(reply, "delayMs", BCON_INT64(delay_ms), "lagMs", BCON_INT64(lag_ms), "hold", BCON_DOCUMENT(hold));
   if (jitter_ms) BSON_APPEND_INT64(reply, "jitterMs", jitter_ms);
   BSON_APPEND_UTF8(reply, "mode", rollbacks_enabled ? "rollbacks" : realistic_failures ? "realistic" : "default");
+  if (own_region()) BSON_APPEND_UTF8(reply, REGION_FIELD, own_region());
   quiesce_mode_append_state(reply);
   cut_append_state(r->op, reply);
   client_cut_append_state(reply);

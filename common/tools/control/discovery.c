@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set.h"
+#include "common/service/regions.h"
 #include "common/tools/control/probe.h"
 #include "common/tools/control/target.h"
 #include "common/service/faults/daemon_names.h"
@@ -148,6 +149,7 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
     struct roster_daemon *d = find_id(seeds, host);
     if (!d) daemon_list_add(a, &unvisited, d = daemon_new(a, seeds->items[0]->set, host));
     d->name = member_name(a, doc_str(config, "_id", ""), d->id, (size_t)doc_i64(&row, "_id", 0), n);
+    d->region = region_of_member(&row);
     member_facts_read(&d->member, host, (struct member_replies){.config = config});
     daemon_list_add(a, &members, d);
   }
@@ -286,13 +288,17 @@ static struct daemon_list discover_routers(struct operation *op, const struct gr
   }
   for (struct array_reader r = array_at(known_routers, "cursor.firstBatch"); array_next_doc(&r, &row);) {
     struct roster_daemon *d = add_router(g->arena, &listed, doc_str(&row, "_id", ""));
+    if (doc_str(&row, REGION_FIELD, NULL)) d->region = arena_strdup(g->arena, doc_str(&row, REGION_FIELD, ""));
     d->retired = !doc_get(&row, "ping", &ping) || bson_iter_date_time(&ping) < clock_wall_ms() - ALIVE_MS;
   }
   if (g->seeds->own_router) add_router(g->arena, &listed, g->seeds->own_router)->local = g->seeds->dispatcher;
   visit_all(op, g->arena, &listed);
   for (size_t i = 0; i < listed.n; i++) {
     struct roster_daemon *d = listed.items[i];
-    if (d->responds) d->retired = false;
+    if (d->responds) {
+      d->retired = false;
+      d->region = NULL; // Its own reply is newer than its row.
+    }
     if (!is_foreign_router(op, g, d)) daemon_list_add(g->arena, &routers, d);
   }
   if (routers.n) qsort(routers.items, routers.n, sizeof *routers.items, compare_names);

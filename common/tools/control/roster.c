@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/service/regions.h"
 #include "common/service/requests/command.h"
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d) {
@@ -46,6 +47,14 @@ bool daemon_is_available(const struct roster_daemon *d) {
 
 bool daemon_votes(const struct roster_daemon *d) {
   return !d->is_router && member_has_vote(&d->member);
+}
+
+const char *daemon_region(const struct roster_daemon *d) {
+  return d->region || !d->faults ? d->region : doc_str(d->faults, REGION_FIELD, NULL);
+}
+
+bool daemon_is_in_region(const struct roster_daemon *d, const char *region) {
+  return daemon_region(d) && !strcmp(daemon_region(d), region);
 }
 
 bool daemon_call(struct operation *op, const struct roster_daemon *d, const bson_t *body, int64_t timeout_ms,

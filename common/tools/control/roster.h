@@ -14,9 +14,10 @@ struct security;
 
 struct roster_daemon {
   const char *name;
-  const char *id;    // "host:port"
-  const char *alias; // another address that identifies it as a target, or NULL
-  const char *set;   // the name of the shard or of the config servers' replica set, or ROUTER_SET
+  const char *id;     // "host:port"
+  const char *alias;  // another address that identifies it as a target, or NULL
+  const char *set;    // the name of the shard or of the config servers' replica set, or ROUTER_SET
+  const char *region; // as a configuration or config.mongos has it, or NULL; read it with daemon_region()
   enum daemon_status state;
   struct member_facts member; // zeroed for a router
   const bson_t *faults;       // its reply to _shardletFaults, or an empty document
@@ -64,6 +65,9 @@ bool daemon_is(const struct roster_daemon *d, enum daemon_status state);
 bool daemon_is_available(const struct roster_daemon *d);
 // Returns true if the daemon is a member whose vote counts.
 bool daemon_votes(const struct roster_daemon *d);
+// Returns the daemon's region even if it is down, or NULL if it has none.
+const char *daemon_region(const struct roster_daemon *d);
+bool daemon_is_in_region(const struct roster_daemon *d, const char *region);
 // Runs a command on the database admin. `reply` may be NULL. Otherwise *reply is in op's arena, or NULL if none arrived.
 [[nodiscard]] bool daemon_call(struct operation *op, const struct roster_daemon *d, const bson_t *body,
                                int64_t timeout_ms, const bson_t **reply, struct error *err);

@@ -56,9 +56,14 @@ static struct roster_daemon *find_secondary(const struct roster *r, const char *
 }
 
 const char *target_set_of_role(struct arena *a, const char *what) {
-  const char *role = strrchr(what, '-');
+  const char *role = target_region(what) ? NULL : strrchr(what, '-');
   bool is_role = role && (!strcmp(role, "-primary") || !strcmp(role, "-secondary"));
   return is_role ? arena_strndup(a, what, (size_t)(role - what)) : NULL;
+}
+
+const char *target_region(const char *what) {
+  static const char prefix[] = "region:";
+  return what && !strncmp(what, prefix, strlen(prefix)) ? what + strlen(prefix) : NULL;
 }
 
 const char *target_example_set(const struct roster *r) {
@@ -82,8 +87,30 @@ static const char *with_name(struct arena *a, const char *list, const char *name
   return arena_printf(a, "%s%s%s", list, *list ? ", " : "", name);
 }
 
+// Returns the regions as targets, or "" if there are none.
+static const char *list_regions(const struct roster *r) {
+  const char *regions = "";
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (daemon_region(d) && !d->external && !d->retired)
+      regions = with_name(r->arena, regions, arena_printf(r->arena, "region:%s", daemon_region(d)));
+  }
+  return regions;
+}
+
+[[nodiscard]] static bool select_region(const struct roster *r, const char *region, struct daemon_list *out,
+                                        struct error *err) {
+  if (collect(r, daemon_is_in_region, region, out)) return true;
+  const char *regions = list_regions(r);
+  if (*regions) return error_set(err, ERR_BadValue, "There is no region '%s'. These exist: %s.", region, regions);
+  return error_set(err, ERR_BadValue,
+                   "There is no region '%s', because this cluster has no regions. Start it with --regions, or with "
+                   "REGIONS under Compose.",
+                   region);
+}
+
 [[nodiscard]] static bool fail_unknown(const struct roster *r, const char *what, struct error *err) {
-  const char *sets = "", *daemons = "", *example = target_example_set(r);
+  const char *sets = "", *daemons = "", *example = target_example_set(r), *regions = list_regions(r);
   for (size_t i = 0; i < r->all.n; i++) {
     const struct roster_daemon *d = r->all.items[i];
     if (d->external || d->retired) continue;
@@ -91,9 +118,10 @@ static const char *with_name(struct arena *a, const char *list, const char *name
     daemons = with_name(r->arena, daemons, d->name);
   }
   return error_set(err, ERR_BadValue,
-                   "there is no '%s'. These targets exist:\n  Replica sets: %s\n  Daemons: %s\n"
+                   "there is no '%s'. These targets exist:\n  Replica sets: %s\n  Daemons: %s\n%s"
                    "  Roles, such as %s-primary and %s-secondary",
-                   what, sets, daemons, example, example);
+                   what, sets, daemons, *regions ? arena_printf(r->arena, "  Regions: %s\n", regions) : "", example,
+                   example);
 }
 
 [[nodiscard]] static bool select_role(const struct roster *r, const char *what, struct daemon_list *out,
@@ -110,6 +138,7 @@ static const char *with_name(struct arena *a, const char *list, const char *name
 }
 
 bool target_select(const struct roster *r, const char *what, struct daemon_list *out, struct error *err) {
+  if (target_region(what)) return select_region(r, target_region(what), out, err);
   if (collect(r, is_in_set, what, out) || !what || collect(r, has_name, what, out)) return true;
   for (size_t i = 0; i < r->all.n; i++)
     if (has_name(r->all.items[i], what))

@@ -8,6 +8,7 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/record_ring.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/service/regions.h"
 #include "common/tools/observer/fault_fields.h"
 
 enum { CLOCK_STEP_MS = 10000 }; // a sample that precedes its predecessor by more shows that the clock was set back
@@ -190,6 +191,7 @@ static void add_sample(struct evidence *e, struct daemon_state *d, const bson_t 
   set_faults(e, d, sample, received_ms);
   d->host = keep(e, doc_str(sample, "host", ""));
   if (d->is_router || !is_alias(d, name)) d->name = keep(e, name);
+  d->region = keep(e, doc_str(sample, REGION_FIELD, NULL));
   d->probed = role;
   d->peers_see = peers_see;
   d->run = run;
@@ -416,7 +418,8 @@ void evidence_add_roster(struct evidence *e, const struct roster *r, int64_t now
                 BCON_BOOL(d->member.arbiter), "passive", BCON_BOOL(d->member.passive));
     if (d->links) BSON_APPEND_DOCUMENT(sample, "links", d->links);
     if (d->mismatch) BSON_APPEND_UTF8(sample, "mismatch", d->mismatch);
-    bson_copy_to_excluding_noinit(d->faults, sample, "cutFrom", NULL);
+    if (daemon_region(d)) BSON_APPEND_UTF8(sample, REGION_FIELD, daemon_region(d));
+    bson_copy_to_excluding_noinit(d->faults, sample, "cutFrom", REGION_FIELD, NULL);
     if (d->is_router)
       (void)add_router(e, d->id, sample, sample);
     else

@@ -61,6 +61,7 @@ struct daemon_state {
   const char *host; // the address that the observing router uses
   const char *name, *set;
   const char *replica_set; // the name in its configuration; `set` is the name of its shard or "config" instead
+  const char *region;      // NULL if it has none; it is also known while the daemon is down
   bool is_router, votes, arbiter, passive;
   bool removed; // it no longer belongs to the cluster
 

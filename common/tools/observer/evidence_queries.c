@@ -172,6 +172,7 @@ struct roster *evidence_roster(struct arena *a, const struct evidence *e, const 
         .name = d->name,
         .id = d->id,
         .set = d->set,
+        .region = d->region,
         .state = d->state,
         .member = {.term = known_term(d), .nonvoting = !d->votes, .arbiter = d->arbiter, .passive = d->passive},
         .faults = d->faults,

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/service/regions.h"
 #include "common/tools/control/link_report.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/observer/fault_fields.h"
@@ -170,6 +171,8 @@ static void append_configuration(const struct member_watch *m, bson_t *fields) {
   BSON_APPEND_BOOL(fields, "votes", member_has_vote(&facts));
   if (facts.arbiter) BSON_APPEND_BOOL(fields, "arbiter", true);
   if (facts.passive) BSON_APPEND_BOOL(fields, "passive", true);
+  const char *region = region_in_config(source ? source->config : m->config, m->host);
+  if (region) BSON_APPEND_UTF8(fields, REGION_FIELD, region);
 }
 
 static const char *mismatch_text(struct arena *a, const struct member_watch *m) {

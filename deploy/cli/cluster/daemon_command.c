@@ -6,6 +6,7 @@
 #include "common/base/tunables.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/cluster/region_layout.h"
 
 struct words {
   struct arena *arena;
@@ -76,6 +77,7 @@ static void add_member_options(struct words *w, struct fleet *f, const struct me
   add_option(w, "--replSet", m->set->name);
   add_option(w, "--dbpath", arena_printf(w->arena, "%s/%s", f->settings.data, m->name));
   if (!f->checking) add_option(w, "--initiate", set_own_hosts(w->arena, m->set));
+  if (!f->checking && f->settings.regions) add_option(w, "--regions", f->settings.regions);
   if (m->set->isolated) add_option(w, "--setParameter", "skipShardingConfigurationChecks=true");
 }
 
@@ -89,6 +91,7 @@ static void add_router_options(struct words *w, struct fleet *f, const struct me
       shards = arena_printf(w->arena, "%s%s%s", shards, *shards ? ";" : "", membership_address(w->arena, set));
     add_option(w, "--addShards", shards);
   }
+  if (f->settings.regions) add_option(w, "--region", member_dealt_region(w->arena, m));
   if (f->settings.view_forwarded) add_word(w, "--liveViewForwarded");
 }
 

@@ -19,6 +19,7 @@ static const bson_t *member_row(struct arena *a, const struct evidence *e, const
   bson_t *row =
       ARENA_BCON(a, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(m->host), "pid",
                  BCON_INT64(m->pid), "state", BCON_UTF8(d->retired ? "removed" : daemon_status_name(d->state)));
+  if (daemon_region(d)) BSON_APPEND_UTF8(row, "region", daemon_region(d));
   if (strcmp(d->id, m->host) != 0) BSON_APPEND_UTF8(row, "configuredHost", d->id);
   if (m->failed) BSON_APPEND_BOOL(row, "failed", true);
   if (!m->pid && m->kill_requested && WIFEXITED(m->how) && WEXITSTATUS(m->how) == 0)

@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/regions.h"
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/cluster/region_layout.h"
 
 enum { CALL_MS = 60000, PATIENCE_MS = 60000, POLL_MS = 50, MAX_VOTERS = 7 };
 
@@ -34,8 +36,10 @@ static bool has_id(const bson_t *config, int64_t id) {
   struct bson_array list = BSON_ARRAY_BEGIN(&next, "members");
   (void)bson_concat(list.bson, &old);
   list.n = bson_count_keys(&old);
-  BCON_APPEND(list.bson, BCON_UTF8(bson_array_next_key(&list)), "{", "_id", BCON_INT32(id), "host", BCON_UTF8(m->host),
-              "}");
+  bson_t *added = ARENA_BCON(op->arena, "_id", BCON_INT32(id), "host", BCON_UTF8(m->host));
+  const char *region = member_dealt_region(op->arena, m);
+  if (region) BCON_APPEND(added, "tags", "{", REGION_FIELD, BCON_UTF8(region), "}");
+  bson_array_add(&list, added);
   bson_array_end(&next, &list);
   bson_append_document_end(command, &next);
   return member_call(op, primary, "admin", command, CALL_MS, NULL, err);

@@ -27,6 +27,7 @@
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/process_watch.h"
 #include "deploy/cli/cluster/recovery.h"
+#include "deploy/cli/cluster/region_layout.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/set_page.h"
 #include "deploy/cli/cluster/start_wait.h"
@@ -65,6 +66,7 @@ static void forget_cluster(struct fleet *f) {
     if (f->members[i].created) folder_remove(f->members[i].name);
   }
   folder_remove("cluster.shape");
+  folder_remove(REGIONS_FILE);
   folder_remove(STORED_SETTINGS_FILE);
   folder_remove(SECURITY_FILE);
 }
@@ -198,8 +200,17 @@ static const char *kind_of(const struct member *m) {
   return m->set->removed ? "removed shard" : kinds[m->set->kind];
 }
 
+static const char *region_column(struct arena *a, const struct member *m) {
+  const char *region = member_region(a, m);
+  return region ? arena_printf(a, "%s  ", text_plain(a, region)) : "";
+}
+
 static void describe_member(const struct fleet *f, const struct member *m) {
-  (void)printf("  %-8s %-14s %s    %s/%s.log\n", m->name, kind_of(m), m->host, f->settings.shown, m->name);
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  int width = 0;
+  for (size_t i = 0; i < f->n; i++) width = BSON_MAX(width, (int)strlen(region_column(a, &f->members[i])));
+  (void)printf("  %-8s %-14s %-*s%s    %s/%s.log\n", m->name, kind_of(m), width, region_column(a, m), m->host,
+               f->settings.shown, m->name);
 }
 
 // Returns the address for mongosh. The shell discovers a plain set from its first member.
@@ -379,7 +390,9 @@ static void repeat_startup_warnings(struct operation *op, struct fleet *f) {
 // Options are stored only after the daemons have accepted them, so that a failed start does not repeat itself.
 [[nodiscard]] static bool keep_settings(struct launcher *l, struct error *err) {
   const struct settings *s = &l->fleet.settings;
-  return settings_keep_shape(s, err) && (s->temporary || stored_settings_write(l->fleet.arena, l->options, err));
+  struct arena *a = l->fleet.arena;
+  return settings_keep_shape(s, err) &&
+         (s->temporary || (region_layout_keep(a, s, err) && stored_settings_write(a, l->options, err)));
 }
 
 static void start(struct operation *op, void *arg) {
@@ -390,6 +403,7 @@ static void start(struct operation *op, void *arg) {
   const bson_t *in_force;
   if (apply_settings(op, f, &err) && start_all(op, f, &err) && start_returned_shards(op, f, &err) &&
       keep_settings(l, &err) && fleet_await_primaries(op, f, &err) && configure(op, f, &in_force, &err)) {
+    region_layout_await(op, f);
     if (f->stopping) return;
     f->up = true;
     warn_of_damaged_sets(op, f);

@@ -12,6 +12,7 @@
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/process_records.h"
+#include "deploy/cli/cluster/region_layout.h"
 
 enum { REPLY_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000 };
 
@@ -96,6 +97,7 @@ static void add_daemon(struct roster *r, struct member *m) {
       .id = m->host,
       .alias = advertising_address(r->arena, m),
       .set = m->set->name,
+      .region = member_region(r->arena, m),
       .state = condition ? condition : DAEMON_STARTING,
       .is_router = is_router(m),
       .is_config = m->set->kind == SET_OF_CONFIG_SERVERS,

@@ -16,6 +16,7 @@
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/ports.h"
 #include "deploy/cli/cluster/programs.h"
+#include "deploy/cli/cluster/region_layout.h"
 #include "deploy/cli/cluster/shape.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/locate.h"
@@ -202,8 +203,9 @@ static void name_cluster(struct arena *a, const struct options *o, struct settin
   if (!user_is_plain_word(s->data) && !options_has(o, "as-make")) // This hint also stands between quotes.
     s->revive_hint = arena_printf(a, "shardlet revive --port %d", s->port);
   if (s->temporary)
-    place = arena_printf(a, "--temporary --shards %d --members %d%s", s->shards, s->members,
-                         s->routers > 1 ? arena_printf(a, " --routers %d", s->routers) : "");
+    place = arena_printf(a, "--temporary --shards %d --members %d%s%s", s->shards, s->members,
+                         s->routers > 1 ? arena_printf(a, " --routers %d", s->routers) : "",
+                         s->regions ? arena_printf(a, " --regions %s", s->regions) : "");
   (void)setenv(UP_COMMAND_VARIABLE, arena_printf(a, "shardlet up %s --port %d", place, s->port), 1);
 }
 
@@ -273,7 +275,8 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
   if (!server_parameters_read(a, o, s->programs, &s->parameters, err)) return false;
   if (!make_folder(a, s, err)) return false;
   set_hints(a, o, s);
-  if (!take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err)) return false;
+  if (!take_folder(a, s, err) || !check_shape(a, o, s, err) || !region_layout_read(a, o, s, err) || !take_ports(s, err))
+    return false;
   name_cluster(a, o, s);
   // The daemons have an option of the same name, which would make the security options demand a key file.
   if (options_has(o, "replSet")) options_set(o, "replSet", "");

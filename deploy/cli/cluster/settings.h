@@ -26,9 +26,10 @@ struct settings {
   // The name of a plain replica set, or NULL for a sharded cluster. A plain set has 0 shards and 0 routers, and its
   // members use the ports from `port` on.
   const char *plain_set;
-  int chunk_mb;                  // 0 keeps the stored chunk size
-  int64_t failover_ms;           // 0 = as fast as possible
-  int oplog_mb, max_connections; // 0 keeps the daemons' default
+  const char *regions, *former_regions; // lists such as "us,eu" for this start and for the last one, or NULL
+  int chunk_mb;                         // 0 keeps the stored chunk size
+  int64_t failover_ms;                  // 0 = as fast as possible
+  int oplog_mb, max_connections;        // 0 keeps the daemons' default
   struct growth growth;
   struct cluster_shape former; // of the existing cluster; its port is 0 if it is unknown
   bool moves;                  // the members get other ports, or the sets grow

@@ -6,8 +6,8 @@
 
 bool targets_find(struct operation *op, struct fleet *f, const char *what, struct targets *out, struct error *err) {
   struct daemon_list found;
-  // Only a role requires the daemons' states.
-  if (!target_select(fleet_roster(op->arena, f, NULL), what, &found, err) &&
+  // Only a role requires the daemons' states, and only a region requires the current configurations.
+  if ((target_region(what) || !target_select(fleet_roster(op->arena, f, NULL), what, &found, err)) &&
       !target_select(fleet_look(op, f, NULL), what, &found, err))
     return false;
   *out = (struct targets){.members = arena_alloc(op->arena, found.n * sizeof *out->members), .n = found.n};

@@ -90,6 +90,7 @@ static const bson_t *member_row(struct arena *a, const struct status *s, const s
                            BCON_UTF8(d == e->observer ? observer_address(s) : d->host), "state",
                            BCON_UTF8(daemon_status_name(is_known ? d->state : DAEMON_UNKNOWN)));
   if (!strcmp(d->set, CONFIG_SET)) BSON_APPEND_UTF8(row, "replicaSet", d->replica_set);
+  if (d->region) BSON_APPEND_UTF8(row, "region", d->region);
   if (!is_known) return row;
   if (d->term) BSON_APPEND_INT64(row, "term", d->term);
   status_append_conditions(a, e, d, row);

@@ -170,7 +170,7 @@ static void print_rollbacks(struct arena *a, const bson_t *row) {
 
 static void print_rows(struct arena *a, const bson_t *status) {
   static const char *const lists[] = {"members", "externalMembers"};
-  int name_width = 0, host_width = 0;
+  int name_width = 0, region_width = 0, host_width = 0;
   bson_t row;
   for (int pass = 0; pass < 4; pass++) { // The first two measure the columns.
     for (struct array_reader r = array_at(status, lists[pass % 2]); array_next_doc(&r, &row);) {
@@ -180,10 +180,12 @@ static void print_rows(struct arena *a, const bson_t *status) {
       if (!doc_has(status, "data") && strncmp(name, set, strlen(set)) != 0)
         name = arena_printf(a, "%s (%s)", name, set);
       name_width = BSON_MAX(name_width, (int)strlen(name));
+      const char *region = text_plain(a, doc_str(&row, "region", "")); // A tag can have any text.
+      if (*region) region_width = BSON_MAX(region_width, (int)strlen(region) + 2);
       host_width = BSON_MAX(host_width, (int)strlen(host));
       if (pass < 2) continue;
-      output_row(arena_printf(a, "  %-*s  %-12s  %-*s", name_width, name, doc_str(&row, "state", ""),
-                              *remarks ? host_width : 0, host),
+      output_row(arena_printf(a, "  %-*s  %-*s%-12s  %-*s", name_width, name, region_width, region,
+                              doc_str(&row, "state", ""), *remarks ? host_width : 0, host),
                  remarks);
     }
   }

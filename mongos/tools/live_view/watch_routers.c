@@ -7,6 +7,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set_history.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/service/regions.h"
 #include "common/tools/observer/fault_fields.h"
 #include "common/tools/observer/incident_text.h"
 #include "common/tools/observer/launcher_feed.h"
@@ -216,10 +217,20 @@ static void find_peers(struct operation *op, struct peers *peers) {
 
 // --- the events ---
 
-static void add_state(struct arena *a, struct bson_array *rows, const char *name, enum daemon_status role,
-                      const bson_t *faults, const struct probe_times *times) {
+// A router that does not reply has left its region in config.mongos.
+static const char *region_of(const struct view *v, const struct peer *p) {
+  const bson_t *rows = v->survey->router_rows;
+  bson_t row;
+  if (p->replies) return doc_str(p->faults, REGION_FIELD, NULL);
+  return rows && array_find_doc(rows, "cursor.firstBatch", "_id", p->name, &row) ? doc_str(&row, REGION_FIELD, NULL)
+                                                                                 : NULL;
+}
+
+static void add_state(struct arena *a, struct bson_array *rows, const char *name, const char *region,
+                      enum daemon_status role, const bson_t *faults, const struct probe_times *times) {
   bson_t *row = ARENA_BCON(a, "router", BCON_UTF8(name), "name", BCON_UTF8(short_host(a, name)), "host",
                            BCON_UTF8(router_address(a, name)), "role", BCON_UTF8(daemon_status_name(role)));
+  if (region) BSON_APPEND_UTF8(row, REGION_FIELD, region);
   probe_times_append(times, row);
   faults_copy_all(faults, row);
   bson_array_add(rows, row);
@@ -234,9 +245,9 @@ static void publish_states(struct operation *op, struct peers *peers, int64_t se
   struct error ignored; // After a failure, this round shows no faults for the router itself.
   (void)dispatch_local(rt->dispatcher, op, "admin", faults_request(op->arena, &peers->own), own, &ignored);
   probe_times_note(&peers->own, o, rt->host_port, own, sent_us);
-  add_state(op->arena, &rows, rt->host_port, role_of(own), own, &peers->own);
+  add_state(op->arena, &rows, rt->host_port, own_region(), role_of(own), own, &peers->own);
   for (const struct peer *p = peers->all; p < peers->all + peers->n; p++)
-    if (!p->retired) add_state(op->arena, &rows, p->name, p->role, p->faults, &p->times);
+    if (!p->retired) add_state(op->arena, &rows, p->name, region_of(peers->view, p), p->role, p->faults, &p->times);
   BSON_APPEND_ARRAY(event, "routers", rows.bson);
   observer_publish_sample(o, "router_states", event, peers->own.last, last);
 }
