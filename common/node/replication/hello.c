@@ -60,7 +60,16 @@ void node_topology_check(struct node *n) {
 
 static void append_set(struct request *r, bson_t *reply) {
   bson_t *description = arena_bson(r->op->arena);
-  repl_hello(request_node(r)->repl, description);
+  const struct repl *repl = request_node(r)->repl;
+  bson_iter_t secondary;
+  repl_hello(repl, description);
+  // After a pause, a primary confirms its role before it claims it again. PyMongo never uses sessions on a connection whose
+  // handshake has shown no role, so it would stop retrying writes.
+  bool is_handshake = r->conn && connection_is_from_application(r->conn) && doc_has(r->body, "client");
+  bool serves = repl_state(repl) == MEMBER_PRIMARY || repl_state(repl) == MEMBER_SECONDARY;
+  if (is_handshake && serves && doc_has(description, "setName") && !doc_has(description, "arbiterOnly") &&
+      !doc_bool(description, "isWritablePrimary", false) && bson_iter_init_find(&secondary, description, "secondary"))
+    bson_iter_overwrite_bool(&secondary, true);
   advertised_append(r->op->arena, r->conn, description, reply);
 }
 
