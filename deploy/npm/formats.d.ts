@@ -835,13 +835,13 @@ export interface ApplicationCost {
   calls: number;
   /** These succeeded after 100 ms or more, or after a retry. */
   waited: number;
-  /** Their last attempt got an error other than an own error, or its connection closed. */
+  /** Their last attempt got an error other than an own error, or it lost its connection or its daemon. */
   failed: number;
   /** These had several attempts, with any outcome. */
   retried: number;
   /** These got an error that a healthy cluster would also give, such as DuplicateKey. */
   ownErrors: number;
-  /** These were still waiting when their daemon was last seen. */
+  /** These were still waiting when their daemon was last seen, and may have succeeded later. */
   unfinished: number;
   /** The failed and unfinished writes for which no record shows whether, or how far, they were applied. */
   inDoubt: number;

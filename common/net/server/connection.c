@@ -203,6 +203,7 @@ static void connection_free(struct connection *c) {
   s->n_from_applications -= c->counted;
   if (c->on_close) c->on_close(c->upgrade_ctx);
   if (c->balanced && !s->closing) s->on_balanced_close(s->ctx, c->id);
+  delivery_note_end(c);
   log_connection(c, c->name, "Connection ended");
   bson_destroy(c->client);
   bson_free(c->application);

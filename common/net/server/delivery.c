@@ -39,3 +39,13 @@ bool delivery_is_pending(const struct server *s, struct delivery d) {
     if (c->id == d.connection) return !c->gone && (c->last_id == d.message || delivery_of(c).message == d.message);
   return false;
 }
+
+static void (*on_end)(uint64_t connection);
+
+void delivery_observe_ends(void (*fn)(uint64_t connection)) {
+  on_end = fn;
+}
+
+void delivery_note_end(const struct connection *c) {
+  if (on_end) on_end(c->id);
+}

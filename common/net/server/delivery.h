@@ -28,4 +28,8 @@ struct delivery delivery_of(const struct connection *c);
 // Returns true if the reply may still be in transit. That ends when its connection closes or completes another request.
 bool delivery_is_pending(const struct server *s, struct delivery d);
 
+// Calls `fn` with the id of each connection that ends. NULL removes it.
+void delivery_observe_ends(void (*fn)(uint64_t connection));
+void delivery_note_end(const struct connection *c); // Only the server calls this.
+
 #endif

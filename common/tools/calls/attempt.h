@@ -26,14 +26,20 @@ enum attempt_flags : uint16_t {
   ATTEMPT_RETRIABLE = 1 << 6, // drivers retry a read or resume a stream after it
   ATTEMPT_TRANSIENT = 1 << 7, // it has the label TransientTransactionError
   ATTEMPT_OWN_ERROR = 1 << 8, // a healthy cluster would give it too
-  // The reasons why the client has no reply:
+  // The reasons why the client has no reply. If it leaves just after the error MaxTimeMSExpired, the log repeats the attempt
+  // with its code and ATTEMPT_LEFT.
   ATTEMPT_LEFT = 1 << 9,     // the client has closed the connection
   ATTEMPT_DROPPED = 1 << 10, // the daemon has closed it
   ATTEMPT_RUNNING = 1 << 11,
-  ATTEMPT_LOST = 1 << 12, // it was running when its daemon was last seen; only the reader sets this flag
+  // It was running when its daemon was last seen. Only the reader sets this flag, and it also clears ATTEMPT_RUNNING if that
+  // process has ended.
+  ATTEMPT_LOST = 1 << 12,
   // The effect of a write or a commit that gave its client no success; without either flag, it had none:
   ATTEMPT_APPLIED = 1 << 13,
   ATTEMPT_IN_DOUBT = 1 << 14,
+  // Its driver has a deadline for the whole call, such as timeoutMS, and retries until then. If `max_time_ms` is 0, the driver
+  // only may have one. A success lacks this flag.
+  ATTEMPT_HAS_DEADLINE = 1 << 15,
 };
 
 // A reply carries these bytes unchanged, so a change of the layout or of the values needs a new ATTEMPT_FORMAT.

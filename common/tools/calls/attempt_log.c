@@ -8,6 +8,7 @@
 #include "common/net/loop/trace_notices.h"
 #include "common/net/server/client_cuts.h"
 #include "common/net/server/cut.h"
+#include "common/net/server/delivery.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/request_log.h"
 #include "common/tools/calls/describe_attempt.h"
@@ -18,6 +19,7 @@ enum {
   CACHED_CONNECTIONS = 1 << 12,
   UNREAD_US = 10000000,
   GRACE_US = 5000000,
+  RACE_US = 250000, // a busy client can need this long to close a connection
   OWN_CLIENT = -1,
 };
 
@@ -32,6 +34,7 @@ static struct attempt_log {
   struct cached_connection {
     uint64_t id;
     int application;
+    int64_t last; // the number of its latest attempt, or -1
   } connections[CACHED_CONNECTIONS];
 } *current; // NULL while nobody watches
 
@@ -52,9 +55,10 @@ static bool describe(const struct trace *t, const bson_t *reply, int32_t code, i
   if (!r->conn || !request_is_from_application(r)) return false;
   uint64_t id = connection_id(r->conn);
   struct cached_connection *c = &current->connections[id % CACHED_CONNECTIONS];
-  if (c->id != id) *c = (struct cached_connection){id, find_application(r)};
+  if (c->id != id) *c = (struct cached_connection){id, find_application(r), -1};
   if (c->application == OWN_CLIENT || !describe_attempt(t, reply, code, now_us, a)) return false;
   a->application = (uint8_t)c->application;
+  c->last = reply ? current->next : -1;
   return true;
 }
 
@@ -62,6 +66,7 @@ static bool describe(const struct trace *t, const bson_t *reply, int32_t code, i
 static void expire(int64_t now_us) {
   if (current->is_in_grace) {
     request_log_observe(NULL);
+    delivery_observe_ends(NULL);
     map_free(current->by_name, NULL);
     free(current);
     current = NULL;
@@ -76,11 +81,22 @@ static void add_attempt(const struct trace *t, const bson_t *reply, int32_t code
   if (now_us > current->expires_us) expire(now_us);
 }
 
+// A socket timeout that equals maxTimeMS races with the error. If it wins, the driver retries without reading the error.
+static void correct_last_attempt(uint64_t connection) {
+  const struct cached_connection *c = &current->connections[connection % CACHED_CONNECTIONS];
+  if (c->id != connection || c->last < 0 || current->next - c->last >= CAPACITY) return;
+  struct call_attempt a = current->ring[c->last % CAPACITY];
+  if (a.code != ERR_MaxTimeMSExpired || clock_mono_us() - a.end_us > RACE_US) return;
+  a.flags |= ATTEMPT_LEFT;
+  current->ring[current->next++ % CAPACITY] = a;
+}
+
 static void start(void) {
   current = object_new(sizeof *current);
   current->id = (int64_t)(random_u64() >> 1) | 1;
   current->by_name = map_new();
   request_log_observe(add_attempt);
+  delivery_observe_ends(correct_last_attempt);
 }
 
 static void append_attempts(bson_t *reply, const char *field, const void *attempts, size_t bytes) {

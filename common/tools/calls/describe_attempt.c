@@ -6,6 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/server/delivery.h"
 #include "common/service/cursors/cursor_time.h"
+#include "common/service/profiling/client.h"
 #include "common/service/profiling/verdict.h"
 #include "common/service/requests/request.h"
 #include "common/tools/observer/request_text.h"
@@ -78,6 +79,33 @@ static void describe_session(const struct request *r, struct call_attempt *a) {
   a->txn_number = r->txn_number;
   a->flags |= ATTEMPT_HAS_NUMBER | (r->autocommit_given ? ATTEMPT_IN_TRANSACTION : 0) |
               (r->starts_transaction ? ATTEMPT_STARTS_TRANSACTION : 0);
+}
+
+// --- the driver's deadline ---
+
+static bool is_from_driver(const struct request *r, const char *name) {
+  bson_t client, driver;
+  return client_metadata(r, &client) && doc_doc(&client, "driver", &driver) &&
+         strstr(doc_str(&driver, "name", ""), name);
+}
+
+// An application's own maxTimeMS is one of the command's arguments, but a driver appends the time that is left after the
+// session. Two drivers put both kinds in the same place. There, the application's value is the round one.
+static bool has_computed_time_limit(const struct request *r) {
+  if (is_from_driver(r, "mongo-go-driver") || is_from_driver(r, "mongo-java-driver")) return r->max_time_ms % 10;
+  for (bson_iter_t it = doc_iter(&r->message->body); bson_iter_next(&it);) {
+    if (!strcmp(bson_iter_key(&it), "maxTimeMS")) break;
+    if (!strcmp(bson_iter_key(&it), "lsid")) return true;
+  }
+  return false;
+}
+
+// The Go driver sends no maxTimeMS with a query that returns a cursor, because that would limit the cursor's whole life.
+static bool has_deadline(const struct request *r, enum attempt_kind kind) {
+  if (r->max_time_ms) return has_computed_time_limit(r);
+  bool returns_cursor = !strcmp(r->command->name, "aggregate") ||
+                        (!strcmp(r->command->name, "find") && !doc_bool(r->body, "singleBatch", false));
+  return kind == ATTEMPT_READ && returns_cursor && is_from_driver(r, "mongo-go-driver");
 }
 
 // --- the outcome ---
@@ -197,6 +225,8 @@ bool describe_attempt(const struct trace *t, const bson_t *reply, int32_t code, 
   bool is_replied = !(a->flags & (ATTEMPT_RUNNING | ATTEMPT_LEFT | ATTEMPT_DROPPED));
   if (is_replied && code) describe_error(reply, code, a);
   if (is_replied && !code && uses_cursor) describe_batch(reply, a);
-  if (!is_replied || code) describe_effect(t, reply, code, a);
+  if (is_replied && !code) return true;
+  describe_effect(t, reply, code, a);
+  if (has_deadline(r, kind)) a->flags |= ATTEMPT_HAS_DEADLINE;
   return true;
 }

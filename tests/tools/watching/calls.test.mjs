@@ -1,21 +1,23 @@
 // Real clients log their own calls during a game day, and the report must agree with their logs. The clients in calls/ start when
 // the file `begun` appears, stop at `ending`, and then write their logs. tests/unit/deploy/cli/test_calls.c has the single rules.
 //
-// SEED selects the first day and DAYS their number: SEED=1 DAYS=60 make test T=watching/calls CASE='^seed'
+// SEED selects the first day and DAYS their number: SEED=1 DAYS=60 make test T=tests/tools/watching/calls.test.mjs CASE='^seed'
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { UUID } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly, seed } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 import { program, start, work } from '../../support/program.mjs';
 import { randomNumbers } from '../../support/random.mjs';
-import { newCluster } from '../../support/replica-set.mjs';
+import { newCluster, whilePaused } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
-import { administer, pool } from '../../support/wire.mjs';
+import { administer, pool, send } from '../../support/wire.mjs';
 import { disagreements } from './calls/compare.mjs';
 
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
@@ -89,6 +91,50 @@ test('a daemon tells a limited number of applications apart', async t => {
   }
   const { applications, ended } = await administer(host, { _shardletAttempts: 1, log, next });
   assert.deepEqual([applications.length, ended.length()], [255, 260 * 64]);
+});
+
+test('a daemon recognizes a driver\'s deadline, the errors of several shards, and an unread error', async t => {
+  const { cluster, uri } = await startWithoutLauncher(t, { shards: 2 }), { host } = new URL(uri), lsid = { id: new UUID() };
+  const OWN_ERROR = 1 << 8, LEFT = 1 << 9, HAS_DEADLINE = 1 << 15, CODE_AT = 48, FLAGS_AT = 60; // see common/tools/calls/attempt.h
+  async function attemptOf(driver, command) {
+    const ask = pool(host), { log, next } = await administer(host, { _shardletAttempts: 1 });
+    await ask({ hello: 1, client: { driver: { name: driver, version: '1' }, os: { type: 'Linux' } }, $db: 'admin' });
+    const reply = await ask({ ...command, $db: 'shop' }), bytes = Buffer.from((await administer(host, { _shardletAttempts: 1, log, next })).ended.buffer);
+    return { reply, code: bytes.readInt32LE(CODE_AT), flags: bytes.readUInt16LE(FLAGS_AT) };
+  }
+  for (const [driver, fields, expected] of [
+    ['nodejs', { maxTimeMS: 5000, lsid }, false], ['nodejs', { lsid, maxTimeMS: 5000 }, true], ['mongo-java-driver|sync', { maxTimeMS: 4999, lsid }, true], ['nodejs', { maxTimeMS: 4999, lsid }, false],
+    ['nodejs', { lsid }, false],
+    ['mongo-go-driver', { lsid }, true], ['mongo-go-driver', { singleBatch: true, lsid }, false], ['mongo-go-driver', { lsid, maxTimeMS: 5000 }, false],
+  ]) {
+    const { flags } = await attemptOf(driver, { find: 'orders', unknownField: 1, ...fields });
+    assert.equal(Boolean(flags & HAS_DEADLINE), expected, `${driver}: ${Object.keys(fields)}`);
+  }
+  await administer(host, { shardCollection: 'shop.orders', key: { _id: 'hashed' } });
+  for (const [codes, expected, isOwn] of [[[2, 133], 133, false], [[2, 14], 65, true]]) {
+    for (const [i, errorCode] of codes.entries()) await failPoint(cluster.sets[`sh${i + 1}`].members[0], 'failCommand', { failCommands: ['delete'], errorCode }, { times: 1 });
+    const { reply, code, flags } = await attemptOf('nodejs', { delete: 'orders', deletes: [{ q: {}, limit: 0 }], ordered: false });
+    assert.deepEqual([reply.writeErrors?.[0].code, code, Boolean(flags & OWN_ERROR)], [65, expected, isOwn], JSON.stringify(reply));
+  }
+  // A client that leaves just after MaxTimeMSExpired may not have read it. The log then repeats the attempt.
+  await failPoint({ host }, 'failCommand', { failCommands: ['count'], errorCode: 50 });
+  await until(async () => {
+    const { log, next } = await administer(host, { _shardletAttempts: 1 });
+    await send(host, { count: 'orders', $db: 'shop' });
+    const bytes = Buffer.from((await administer(host, { _shardletAttempts: 1, log, next })).ended.buffer);
+    return bytes.length === 128 && bytes.readUInt16LE(64 + FLAGS_AT) === (bytes.readUInt16LE(FLAGS_AT) | LEFT);
+  }, 'the correction');
+});
+
+// PyMongo would send no session on such a connection, so it would not retry writes, and the report could not join its reads.
+test('a handshake that has waited for a paused primary shows a role', async t => {
+  const set = await newCluster(t).replicaSet('shardd', 'rs0', [{}, { priority: 0 }, { priority: 0 }]), [primary] = set.members;
+  let reply;
+  await whilePaused([primary], async () => {
+    reply = send(primary.hostPort, { hello: 1, client: { driver: { name: 'test', version: '1' }, os: { type: 'Linux' } }, $db: 'admin' });
+    await sleep(1000);
+  });
+  assert.ok((await reply).secondary || (await reply).isWritablePrimary);
 });
 
 function planDay(number) {

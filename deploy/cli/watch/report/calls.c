@@ -67,8 +67,10 @@ static void add_gap(const struct source *s, int64_t start_us, int64_t end_us, co
 
 // Gives up the source's running attempts and the time since its last reply.
 static void end_source(struct arena *a, struct source *s, int64_t now_us) {
+  const struct daemon_state *d = map_gets(s->calls->feed->evidence->by_id, s->id);
   char code[24];
-  attempt_order_lose(s->calls->order, s->attempts);
+  attempt_order_lose(s->calls->order, s->attempts,
+                     d->state == DAEMON_KILLED || d->state == DAEMON_ENDED || d->state == DAEMON_UNREACHABLE);
   add_gap(s, s->replied_us, now_us,
           s->refusal ? arena_printf(a, "refused to show its calls (%s).", error_code_name(s->refusal, code))
                      : "stopped answering, so its last calls are missing, and so are those that could not reach it.");
@@ -81,7 +83,7 @@ static void note_gaps(struct source *s, const bson_t *reply, int64_t now_us) {
   if (!s->log && s->calls->has_started) {
     add_gap(s, BSON_MAX(s->replied_us, born_us), now_us, "was not observed yet, so its first calls may be missing.");
   } else if (s->log && s->log != doc_i64(reply, "log", 0)) {
-    attempt_order_lose(s->calls->order, s->attempts);
+    attempt_order_lose(s->calls->order, s->attempts, born_us > s->replied_us);
     add_gap(s, s->replied_us, now_us,
             born_us > s->replied_us ? "ended, so its last calls are missing, and so are those that could not reach it."
                                     : "could not be observed, so its calls are missing.");

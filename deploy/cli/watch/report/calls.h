@@ -35,7 +35,7 @@ struct application_figures {
   int64_t calls;   // includes those of the next four lines
   int64_t failed;  // the last attempt gave the client no success, and its error is not an own error
   int64_t own_errors;
-  int64_t unfinished; // still waiting when their daemon was last seen
+  int64_t unfinished; // still waiting when their daemon was last seen, and not known to have failed
   int64_t waited;     // succeeded after 100 ms or more, or after a retry
   int64_t retried;    // had several attempts, with any outcome
   int64_t in_doubt;   // the failed and unfinished writes for which nothing shows whether they were applied

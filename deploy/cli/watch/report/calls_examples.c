@@ -67,7 +67,7 @@ static const struct story *story_of(const struct call_stories *s, const struct c
 // --- choosing ---
 
 static bool has_failed(const struct call_cell *c) {
-  return c->key.outcome == CALL_FAILED || c->key.outcome == CALL_CANCELED;
+  return c->key.outcome == CALL_FAILED || c->key.outcome == CALL_LOST || c->key.outcome == CALL_CANCELED;
 }
 
 static bool is_similar(const struct call_cell *a, const struct call_cell *b) {
@@ -101,6 +101,8 @@ static const char *outcome_text(struct arena *a, const struct call_cell *c) {
   if (c->key.outcome == CALL_SUCCEEDED) return arena_printf(a, "The call succeeded after %s.", time);
   if (c->key.outcome == CALL_UNFINISHED)
     return arena_printf(a, "The call had no reply after %s, when it was last seen.", time);
+  if (c->key.outcome == CALL_LOST)
+    return arena_printf(a, "The call had no reply after %s, when its daemon was lost, and no retry followed.", time);
   if (!c->key.code)
     return arena_printf(a, "The call ended without a reply after %s, when its connection closed.", time);
   return arena_printf(a, "The call %s with %s after %s.", has_failed(c) ? "failed" : "ended", error, time);

@@ -53,10 +53,21 @@ static void add_name(struct arena *a, const char **names, int32_t code) {
   if (!names[i] && i < MAX_ERRORS) names[i] = arena_strdup(a, name);
 }
 
+static struct call_span time_of(const struct call_tally *t, const struct call_cell *c) {
+  return (struct call_span){tick_ms(t, c->key.first_tick), tick_ms(t, c->key.last_tick + 1L) - 1};
+}
+
+static bool may_count_twice(const struct call_tally *t, const struct call_cell *c) {
+  for (size_t i = 0; c->key.outcome == CALL_ABANDONED && i < t->n_gaps; i++)
+    if (overlap(time_of(t, c), t->gaps[i].start_ms - GAP_MARGIN_MS, t->gaps[i].end_ms + GAP_MARGIN_MS)) return true;
+  return false;
+}
+
 static void add_cell(struct measure *m, size_t row, const struct call_cell *c) {
   struct application_figures *f = &m->figures[row].applications[m->positions[c->key.application]];
-  f->calls += c->calls;
   f->longest_ms = BSON_MAX(f->longest_ms, c->longest_ms);
+  if (may_count_twice(m->tally, c)) return;
+  f->calls += c->calls;
   if (c->key.trouble & TROUBLE_RETRIED) f->retried += c->joined;
   // A service that outlives the script is usually in the middle of a write when the observation ends.
   bool began_after_script = c->key.outcome == CALL_UNFINISHED && c->start_ms > m->tally->active.end_ms;
@@ -68,6 +79,7 @@ static void add_cell(struct measure *m, size_t row, const struct call_cell *c) {
     add_name(m->arena, f->own_error_names, c->key.code);
     break;
   case CALL_FAILED:
+  case CALL_LOST:
   case CALL_CANCELED:
     f->failed += c->joined;
     add_name(m->arena, f->errors, c->key.code);
@@ -78,21 +90,18 @@ static void add_cell(struct measure *m, size_t row, const struct call_cell *c) {
   example_choice_offer(&m->choices[row], m->stories, c);
 }
 
-static bool counts(const struct call_tally *t, const struct call_cell *c, struct call_span time) {
-  if (c->key.outcome == CALL_CANCELED)
-    return c->key.last_tick + ENDING_TICKS < t->applications[c->key.application].last_start_tick;
-  for (size_t i = 0; c->key.outcome == CALL_ABANDONED && i < t->n_gaps; i++)
-    if (overlap(time, t->gaps[i].start_ms - GAP_MARGIN_MS, t->gaps[i].end_ms + GAP_MARGIN_MS)) return false;
-  return true;
+static bool ends_with_application(const struct call_tally *t, const struct call_cell *c) {
+  return c->key.outcome == CALL_CANCELED &&
+         c->key.last_tick + ENDING_TICKS >= t->applications[c->key.application].last_start_tick;
 }
 
 static void add_calls(struct measure *m) {
   const struct call_tally *t = m->tally;
   for (size_t i = 0; i < t->n_cells; i++) {
     const struct call_cell *c = &t->cells[i];
-    struct call_span time = {tick_ms(t, c->key.first_tick), tick_ms(t, c->key.last_tick + 1L) - 1};
+    struct call_span time = time_of(t, c);
     bool is_outside = true;
-    if (!counts(t, c, time)) continue;
+    if (ends_with_application(t, c)) continue;
     for (size_t row = 0; row < m->n; row++) {
       if (!overlap(m->spans[row], time.start_ms, time.end_ms)) continue;
       add_cell(m, row, c);

@@ -22,6 +22,9 @@ struct open_call {
   struct call_attempt first; // the latest attempt, or the first statement of the latest transaction
   struct call_attempt last;  // the attempt that decides the outcome
   bool is_applied, is_aborted;
+  bool is_dirty; // an attempt has met a network error, after which a driver gives an implicit session to no other call
+  bool has_unseen_retry;
+  bool is_followed; // its session has begun another call
 };
 
 struct session {
@@ -39,6 +42,7 @@ struct call_joiner {
   struct session *sessions; // the least recently used one first
   struct open_call broken[MAX_BROKEN_STREAMS];
   size_t n_broken;
+  bool lacks_deadline[CALLS_MAX_APPLICATIONS + 1]; // the application's latest write had no maxTimeMS
 };
 
 struct call_joiner *call_joiner_new(struct arena *a, call_receiver *receive, void *ctx) {
@@ -65,9 +69,11 @@ static bool is_barely_seen(const struct call_attempt *a) {
   return (a->flags & NETWORK_ERROR) == ATTEMPT_LOST && duration_us(a) < TRACE_SLOW_US;
 }
 
-// With timeoutMS, a driver sends the remaining time as maxTimeMS, and it gives up for good when that has passed.
+// With timeoutMS, a driver sends the remaining time as maxTimeMS, and it gives up for good when that has passed. A socket
+// timeout can come at the same time, but the driver retries after it.
 static bool has_used_up_its_time(const struct call_attempt *a) {
-  return a->flags & ATTEMPT_LEFT && a->max_time_ms && llabs(duration_us(a) - a->max_time_ms * 1000L) < LATE_TIMER_US;
+  return a->flags & ATTEMPT_LEFT && a->flags & ATTEMPT_HAS_DEADLINE && a->max_time_ms &&
+         llabs(duration_us(a) - a->max_time_ms * 1000L) < LATE_TIMER_US;
 }
 
 static bool met_network_error(const struct call_attempt *a) {
@@ -94,6 +100,7 @@ static void add_attempt(struct open_call *c, const struct call_attempt *a) {
   c->call.attempts++;
   c->first = c->last = *a;
   c->is_aborted = a->kind == ATTEMPT_ABORT;
+  c->is_dirty |= (a->flags & NETWORK_ERROR) != 0;
   if (a->flags & ATTEMPT_STARTS_TRANSACTION) c->call.in_doubt = false;
   extend(c, a);
 }
@@ -104,13 +111,18 @@ static void begin_call(struct open_call *c, const struct call_attempt *a) {
   add_attempt(c, a);
 }
 
+// The reply may have left between the last fetch and the end of the process. The driver then uses the session again.
+static bool was_lost_with_daemon(const struct open_call *c) {
+  return (c->last.flags & NO_REPLY) == ATTEMPT_LOST && (!c->is_followed || c->is_aborted);
+}
+
 static enum call_outcome outcome_of(const struct open_call *c) {
   const struct call_attempt *a = &c->last;
   bool is_brief = c->call.end_us - c->call.start_us < TRACE_SLOW_US && c->call.attempts == 1;
-  if (a->kind == ATTEMPT_ABORT || is_barely_seen(a)) return CALL_ABANDONED;
+  if (a->kind == ATTEMPT_ABORT || is_barely_seen(a) || c->has_unseen_retry) return CALL_ABANDONED;
   if (a->flags & ATTEMPT_LEFT) return is_brief ? CALL_CANCELED : CALL_FAILED;
   if (a->flags & ATTEMPT_DROPPED) return CALL_FAILED;
-  if (a->flags & NO_REPLY) return is_brief ? CALL_ABANDONED : CALL_UNFINISHED;
+  if (a->flags & NO_REPLY) return is_brief ? CALL_ABANDONED : was_lost_with_daemon(c) ? CALL_LOST : CALL_UNFINISHED;
   if (a->code) return a->flags & ATTEMPT_OWN_ERROR ? CALL_OWN_ERROR : CALL_FAILED;
   return a->flags & ATTEMPT_IN_TRANSACTION && a->kind != ATTEMPT_COMMIT ? CALL_ABANDONED : CALL_SUCCEEDED;
 }
@@ -120,6 +132,8 @@ static void close_call(struct call_joiner *j, struct open_call *c) {
   const struct call_attempt *a = &c->last;
   call->outcome = outcome_of(c);
   call->code = a->code;
+  call->is_retryable =
+      !c->is_aborted && (a->kind == ATTEMPT_READ || a->flags & (ATTEMPT_HAS_NUMBER | ATTEMPT_OF_STREAM));
   call->has_result = call->outcome == CALL_SUCCEEDED || call->outcome == CALL_OWN_ERROR;
   call->in_doubt &= !call->has_result && !c->is_applied && call->outcome != CALL_ABANDONED;
   if (call->outcome == CALL_SUCCEEDED && a->flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
@@ -141,17 +155,36 @@ static bool repeats_command(const struct open_call *c, const struct call_attempt
          a->max_time_ms <= c->first.max_time_ms;
 }
 
-static bool retries_read(const struct open_call *c, const struct call_attempt *a) {
+// Returns true if the attempt shows that the driver retries more than once, as it does until a deadline.
+static bool retries_again(const struct call_joiner *j, const struct open_call *c, const struct call_attempt *a) {
+  const struct call_attempt *last = &c->last;
+  bool is_prompt = a->start_us - last->end_us < LATE_TIMER_US;
+  if (a->max_time_ms < last->max_time_ms) return true;
+  if (!(last->flags & ATTEMPT_HAS_DEADLINE)) return false;
+  if (last->max_time_ms) return is_prompt; // Both attempts were sent within a millisecond.
+  // Such a read does not show its deadline, but the application's writes do. After these errors, a driver looks for a server.
+  bool must_search = error_is_not_primary(last->code) || last->code == ERR_ShutdownInProgress ||
+                     last->code == ERR_InterruptedAtShutdown;
+  return c->is_dirty || (!j->lacks_deadline[a->application] && (is_prompt || must_search));
+}
+
+// The driver has given up while it was looking for a server, and the application has repeated the read.
+static bool has_later_deadline(const struct call_attempt *last, const struct call_attempt *a) {
+  return last->flags & ATTEMPT_HAS_DEADLINE && last->max_time_ms &&
+         a->start_us + a->max_time_ms * 1000L > last->start_us + last->max_time_ms * 1000L + AT_ONCE_US;
+}
+
+static bool retries_read(const struct call_joiner *j, const struct open_call *c, const struct call_attempt *a) {
   const struct call_attempt *last = &c->last;
   if (a->kind != ATTEMPT_READ || last->kind != ATTEMPT_READ || (a->flags | last->flags) & ATTEMPT_IN_TRANSACTION)
     return false;
-  bool may_retry = c->call.attempts == 1 || a->max_time_ms < last->max_time_ms;
   bool is_retriable = last->flags & ATTEMPT_RETRIABLE || (met_network_error(last) && !is_barely_seen(last));
-  return is_retriable && may_retry && repeats_command(c, a);
+  return is_retriable && repeats_command(c, a) && !has_later_deadline(last, a) &&
+         (c->call.attempts == 1 || retries_again(j, c, a));
 }
 
 // A driver adds the label to a network error itself, unless it has met that error in a commit.
-static bool retries_transaction(const struct open_call *c, const struct call_attempt *a) {
+static bool may_retry_transaction(const struct open_call *c, const struct call_attempt *a) {
   const struct call_attempt *last = &c->last;
   if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || !(last->flags & ATTEMPT_IN_TRANSACTION)) return false;
   if (last->kind == ATTEMPT_ABORT) return false; // Only the abort has arrived, so the transaction's error is unknown.
@@ -159,6 +192,13 @@ static bool retries_transaction(const struct open_call *c, const struct call_att
                                                           (c->is_aborted || !is_barely_seen(last)));
   // If the run has begun during the transaction, its first command is unknown.
   return is_transient && (repeats_command(c, a) || !(c->first.flags & ATTEMPT_STARTS_TRANSACTION));
+}
+
+// If a number is missing, no daemon has seen one of the transactions, and the driver may have given up there.
+static bool retries_transaction(struct open_call *c, const struct call_attempt *a) {
+  if (!may_retry_transaction(c, a)) return false;
+  c->has_unseen_retry = a->txn_number > c->last.txn_number + 1;
+  return !c->has_unseen_retry;
 }
 
 // The first error of a transaction is its cause, because the later commands fail only since it has been aborted.
@@ -227,7 +267,8 @@ static void add_stream_attempt(struct call_joiner *j, const struct call_attempt 
 
 // --- sessions ---
 
-static void close_session_call(struct call_joiner *j, struct session *s) {
+static void close_session_call(struct call_joiner *j, struct session *s, bool is_followed) {
+  s->open.is_followed = is_followed && s->key;
   if (s->has_call) close_call(j, &s->open);
   s->has_call = false;
 }
@@ -236,7 +277,7 @@ static struct session *session_of(struct call_joiner *j, uint64_t key) {
   struct session *s = map_get(j->by_key, &key, sizeof key);
   bool is_new = !s;
   if (is_new && map_count(j->by_key) == MAX_SESSIONS) {
-    close_session_call(j, s = j->sessions);
+    close_session_call(j, s = j->sessions, false);
     (void)map_remove(j->by_key, &s->key, sizeof s->key);
   }
   if (s)
@@ -255,26 +296,31 @@ void call_joiner_add(struct call_joiner *j, const struct call_attempt *attempt) 
   struct session *s = session_of(j, attempt->session);
   struct open_call *c = &s->open;
   struct call_attempt a = *attempt;
+  if (a.code && a.flags & ATTEMPT_LEFT) { // It corrects the attempt with the same id.
+    if (c->last.id == a.id) c->last.flags |= ATTEMPT_LEFT;
+    return;
+  }
   // Only a successful reply shows that a getMore belongs to a change stream.
   if (a.kind == ATTEMPT_GET_MORE && attempt_has_failed(&a) && s->has_stream) a.flags |= ATTEMPT_OF_STREAM;
   s->has_stream = a.session && a.flags & ATTEMPT_OF_STREAM;
+  if (a.kind == ATTEMPT_WRITE) j->lacks_deadline[a.application] = !a.max_time_ms;
   bool may_continue = a.session && s->has_call, has_number = may_continue && has_same_number(c, &a);
   if (a.flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
-    close_session_call(j, s);
+    close_session_call(j, s, true);
     add_stream_attempt(j, &a);
   } else if (has_number && a.flags & ATTEMPT_IN_TRANSACTION) {
     continue_transaction(c, &a);
-  } else if (has_number || (may_continue && (retries_read(c, &a) || retries_transaction(c, &a)))) {
+  } else if (has_number || (may_continue && (retries_read(j, c, &a) || retries_transaction(c, &a)))) {
     add_attempt(c, &a);
   } else {
-    close_session_call(j, s);
+    close_session_call(j, s, true);
     begin_call(c, &a);
     s->has_call = true;
   }
 }
 
 void call_joiner_finish(struct call_joiner *j) {
-  for (struct session *s = j->sessions; s; s = s->next) close_session_call(j, s);
+  for (struct session *s = j->sessions; s; s = s->next) close_session_call(j, s, false);
   for (size_t i = 0; i < j->n_broken; i++) close_stream_call(j, &j->broken[i]);
   j->n_broken = 0;
 }

@@ -2,7 +2,7 @@
 //
 //   A retryable write or a commit   has the same session and txnNumber.
 //   A retryable read                has the same session and an identical command, directly after an error that drivers
-//                                   retry. Drivers retry once, unless timeoutMS leaves them time.
+//                                   retry. Drivers retry once, unless a deadline such as timeoutMS leaves them time.
 //   A transaction                   is one call with all its statements. The session's next transaction continues the call
 //                                   if the last one ended with TransientTransactionError, and both begin with the same kind of
 //                                   command on the same collection.
@@ -19,6 +19,8 @@ enum call_outcome : uint8_t {
   CALL_SUCCEEDED,
   CALL_OWN_ERROR,
   CALL_FAILED,
+  // It was waiting when its daemon ended, and its session did not return. That is a failure, unless a retry may be missing.
+  CALL_LOST,
   CALL_UNFINISHED,
   // Its client left after less than 100 ms. That is a failure, unless the application was ending.
   CALL_CANCELED,
@@ -38,6 +40,7 @@ struct joined_call {
   uint8_t kind;    // an enum call_kind, which is CALL_ANY for other commands
   bool has_result; // a success of its kind; false if a change stream has delivered no event
   bool in_doubt;
+  bool is_retryable; // a driver may send its last attempt again after a network error
 };
 
 typedef void call_receiver(void *ctx, const struct joined_call *call);

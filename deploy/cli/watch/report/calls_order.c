@@ -59,6 +59,7 @@ static int64_t position_us(const struct call_attempt *a) {
 static int compare_positions(const void *left, const void *right) {
   const struct call_attempt *a = left, *b = right;
   if (position_us(a) != position_us(b)) return position_us(a) < position_us(b) ? -1 : 1;
+  if (a->id == b->id) return a->flags - b->flags; // A correction has one more flag than its attempt.
   return (a->id > b->id) - (a->id < b->id);
 }
 
@@ -167,7 +168,8 @@ static void take_running(struct attempt_order *o, struct attempt_source *s, enum
   s->n_running = 0;
 }
 
-void attempt_order_lose(struct attempt_order *o, struct attempt_source *s) {
+void attempt_order_lose(struct attempt_order *o, struct attempt_source *s, bool has_died) {
+  for (size_t i = 0; has_died && i < s->n_running; i++) s->running[i].flags &= ~ATTEMPT_RUNNING;
   take_running(o, s, ATTEMPT_LOST);
 }
 

@@ -20,8 +20,8 @@ struct attempt_order *attempt_order_new(struct arena *a, struct call_joiner *j);
 struct attempt_source *attempt_order_add_source(struct attempt_order *o);
 // Returns false if it had to omit a failed attempt that came too late, because its retry may have been counted already.
 bool attempt_order_add(struct attempt_order *o, struct attempt_source *s, const struct attempt_batch *batch);
-// Notes that the ends of the source's running attempts will never be known, for example because its process has ended.
-void attempt_order_lose(struct attempt_order *o, struct attempt_source *s);
+// Notes that the ends of the source's running attempts will never be known. `has_died` means that its process has ended.
+void attempt_order_lose(struct attempt_order *o, struct attempt_source *s, bool has_died);
 // Passes all remaining attempts to the joiner, including the running ones.
 void attempt_order_finish(struct attempt_order *o);
 

@@ -8,6 +8,10 @@
 #include "common/net/loop/trace.h"
 
 enum { MAX_CELLS = 1 << 18, RECENT_CELLS = 1 << 14, MAX_GAPS = 4096, SAME_GAP_MS = 1000 };
+enum {
+  UNSEEN_TICKS = 3, // a process can live this long after its last reply
+  RETRY_MS = 1000,  // a retry can come this long after the application's other calls
+};
 
 static void free_tally(void *tally) {
   struct call_tally *t = tally;
@@ -161,7 +165,7 @@ static void count_in_series(struct call_tally *t, struct tally_application *app,
   while (tick / t->point_ticks >= SERIES_POINTS) halve_series(t);
   struct tally_point *p = &app->points[tick / t->point_ticks];
   if (call->outcome <= CALL_OWN_ERROR) p->completed += call->count;
-  p->failed += call->outcome == CALL_FAILED;
+  p->failed += call->outcome == CALL_FAILED || call->outcome == CALL_LOST;
   p->longest_us = BSON_MAX(p->longest_us, us);
   p->bins[BSON_MIN(64 - __builtin_clzg((uint64_t)us / DURATION_BIN_US, 64), DURATION_BINS - 1)]++;
 }
@@ -172,9 +176,27 @@ static void note_start(struct tally_application *app, enum call_kind kind, uint3
   if (app->first_ticks[kind] < 0 || tick < app->first_ticks[kind]) app->first_ticks[kind] = tick;
 }
 
+// A driver retries as soon as it has a server. If the daemon returns, it can serve that retry before its log has begun. The
+// retry is therefore certain not to have come only if another daemon has served the application well before that.
+static bool has_missed_its_retry(const struct call_tally *t, const struct joined_call *call) {
+  const struct tally_application *app = &t->applications[call->application];
+  int64_t lost_ms = wall_ms(t, call->end_us);
+  size_t tick = tick_of(t, call->end_us) + UNSEEN_TICKS;
+  while (tick < app->capacity && !(app->completions[tick] & 1 << call->kind)) tick++;
+  for (const struct call_gap *g = t->gaps; tick < app->capacity && g < t->gaps + t->n_gaps; g++)
+    if (g->start_ms <= lost_ms + TICK_MS && t->start_ms + (int64_t)tick * TICK_MS + RETRY_MS < g->end_ms) return true;
+  return false;
+}
+
 void call_tally_add(void *tally, const struct joined_call *call) {
   struct call_tally *t = tally;
   struct tally_application *app = &t->applications[call->application];
+  struct joined_call unfinished;
+  if (call->outcome == CALL_LOST && call->is_retryable && !has_missed_its_retry(t, call)) {
+    unfinished = *call;
+    unfinished.outcome = CALL_UNFINISHED;
+    call = &unfinished;
+  }
   uint32_t first_tick = tick_of(t, call->start_us), last_tick = tick_of(t, call->end_us);
   if (!app->points) app->points = arena_zalloc(t->arena, SERIES_POINTS * sizeof *app->points);
   note_start(app, call->kind, first_tick);

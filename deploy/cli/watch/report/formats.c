@@ -10,7 +10,7 @@
 
 // --- the terminal ---
 
-enum { MAX_COLUMN_WIDTH = 48 }; // A longer cell shifts only its own line.
+enum { MAX_COLUMN_WIDTH = 48 }; // After a longer cell, the row continues on the next line.
 
 static size_t width_of(const char *text) {
   size_t n = 0;
@@ -20,11 +20,16 @@ static size_t width_of(const char *text) {
 
 static void add_text_line(struct arena *a, const struct table *t, const char *const *cells, const size_t *widths,
                           struct buf *out) {
+  size_t indent = 0;
   for (enum column c = 0; c < COLUMNS; c++) {
     if (!table_shows(t, c)) continue;
     const char *cell = text_plain(a, cells[c]);
     int padding = (int)(widths[c] - BSON_MIN(widths[c], width_of(cell)));
     buf_printf(out, "%*s%s%*s  ", column_is_numeric(c) ? padding : 0, "", cell, column_is_numeric(c) ? 0 : padding, "");
+    indent += widths[c] + 2;
+    if (c == COLUMN_REMARKS || width_of(cell) <= widths[c]) continue;
+    out->len -= 2;
+    buf_printf(out, "\n%*s", (int)indent, "");
   }
   while (out->data[out->len - 1] == ' ') out->len--;
   buf_printf(out, "\n");
@@ -35,8 +40,10 @@ void game_day_text(struct arena *a, const bson_t *report, struct buf *out) {
   size_t widths[COLUMNS];
   for (enum column c = 0; c < COLUMNS; c++) {
     widths[c] = strlen(column_names[c]);
-    for (size_t i = 0; i < t.n; i++)
-      widths[c] = BSON_MAX(widths[c], BSON_MIN(width_of(text_plain(a, t.lines[i].cells[c])), MAX_COLUMN_WIDTH));
+    for (size_t i = 0; i < t.n; i++) {
+      size_t width = width_of(text_plain(a, t.lines[i].cells[c]));
+      if (width <= MAX_COLUMN_WIDTH) widths[c] = BSON_MAX(widths[c], width);
+    }
   }
   buf_printf(out, "\n%s\n\n", text_plain(a, game_day_verdict(report)));
   add_text_line(a, &t, column_names, widths, out);

@@ -72,6 +72,11 @@ static const char *in_parentheses(struct arena *a, const char *text) {
   return *text ? arena_printf(a, " (%s)", text) : "";
 }
 
+// Where evidence is missing, a wait can be known although its call is not counted.
+static bool has_duration(const bson_t *figures) {
+  return doc_i64(figures, "calls", 0) || doc_i64(figures, "longestMs", 0);
+}
+
 const char *figures_text(struct arena *a, const bson_t *f) {
   struct bson_array silences = {.bson = arena_bson(a)};
   bson_t silent;
@@ -86,7 +91,7 @@ const char *figures_text(struct arena *a, const bson_t *f) {
     text = arena_printf(a, "%s %s had no reply when last seen.", text, count_of(a, f, "unfinished", "call"));
   if (doc_i64(f, "inDoubt", 0))
     text = arena_printf(a, "%s %s remained in doubt.", text, count_of(a, f, "inDoubt", "write"));
-  if (doc_i64(f, "calls", 0))
+  if (has_duration(f))
     text = arena_printf(a, "%s The longest call took %s.", text, duration_text(a, doc_i64(f, "longestMs", 0)));
   if (!doc_doc(f, "silentMs", &silent)) return text;
   for (bson_iter_t it = doc_iter(&silent); bson_iter_next(&it);)
@@ -190,7 +195,7 @@ static void fill_line(struct arena *a, struct table_line *l, bool is_incomplete)
   l->cells[COLUMN_APP] = application_name(doc_str(f, "app", ""));
   for (enum column c = COLUMN_CALLS; c <= COLUMN_RETRIED; c++)
     l->cells[c] = arena_printf(a, "%s%s", count_of(a, f, column_names[c], nullptr), is_incomplete ? "+" : "");
-  l->cells[COLUMN_LONGEST] = doc_i64(f, "calls", 0) ? duration_text(a, doc_i64(f, "longestMs", 0)) : "-";
+  l->cells[COLUMN_LONGEST] = has_duration(f) ? duration_text(a, doc_i64(f, "longestMs", 0)) : "-";
   l->cells[COLUMN_SILENT] = silent_ms >= 0 ? duration_text(a, silent_ms) : "-";
   if (doc_doc(f, "before", &before)) l->cells[COLUMN_BEFORE] = duration_text(a, doc_i64(&before, "longestMs", 0));
   l->cells[COLUMN_REMARKS] = remarks_of(a, f);

@@ -3,12 +3,27 @@ import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 
-const PAUSE_MS = 150, log = [], clients = [];
+const PAUSE_MS = 150, BEAT_MS = 20, log = [], clients = [];
+
+// On a busy machine, this process can stand still, which no daemon sees.
+let beatAt, standstillMs = 0, lostMs = 0;
+
+/** Returns the time on a clock that stops while the process stands still. */
+function beat() {
+  const lateMs = Math.max(0, Date.now() - (beatAt ?? Infinity) - 2 * BEAT_MS);
+  standstillMs = Math.max(standstillMs, lateMs);
+  lostMs += lateMs;
+  beatAt = Date.now();
+  return beatAt - lostMs;
+}
 
 function connect(name, options) {
   const app = `node-${name}`, client = new MongoClient(process.argv[2], { appName: app, monitorCommands: true, ...options });
   const state = { app, client, orders: client.db('shop').collection(app), sent: [] };
-  client.on('commandStarted', ({ commandName, command }) => state.sent.push(command.startTransaction ? 'start' : commandName));
+  client.on('commandStarted', ({ commandName, command }) => {
+    if (state.sent.push(command.startTransaction ? 'start' : commandName) === 1) state.sentAt = beat();
+  });
+  for (const event of ['commandSucceeded', 'commandFailed']) client.on(event, () => { state.endedAt = beat(); });
   clients.push(client);
   return state;
 }
@@ -21,7 +36,7 @@ async function repeat(state, calls) {
     const [kind, call] = calls[i % calls.length], start = Date.now();
     state.sent = [];
     const error = await call(state).then(() => undefined, failure => failure.code === 11000 ? 'own' : failure.codeName ?? failure.name);
-    log.push({ app: state.app, kind, start, end: Date.now(), error, attempts: attemptsOf(state.sent) });
+    log.push({ app: state.app, kind, start, end: Date.now(), error, attempts: attemptsOf(state.sent), ms: state.sent.length && state.endedAt - state.sentAt });
   }
 }
 
@@ -65,6 +80,7 @@ const applications = [
     ['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1000 })],
   ]],
   ['timeoutMS', { timeoutMS: 2000 }, [insert, find, find]],
+  ['maxTimeMS-socketTimeoutMS', { socketTimeoutMS: 1500 }, [['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1500 })]]],
   ['retryWrites', { retryWrites: false }, [insert]],
   ['withTransaction', {}, [transaction]],
   ['duplicate', {}, [['writes', ({ orders }) => orders.insertOne({ _id: 1 })]]],
@@ -76,7 +92,8 @@ await stream.client.connect();
 
 console.log('ready');
 while (!fs.existsSync('begun')) await sleep(50);
+setInterval(beat, BEAT_MS).unref();
 const writers = Promise.all(applications.map(([state, calls]) => repeat(state, calls)));
 await Promise.all([writers, follow(stream, writers)]);
-fs.writeFileSync('node.json', JSON.stringify(log));
+fs.writeFileSync('node.json', JSON.stringify(log.map(call => ({ ...call, standstillMs }))));
 await Promise.all(clients.map(client => client.close()));

@@ -9,7 +9,7 @@ import pymongo
 from pymongo import monitoring
 from pymongo.errors import DuplicateKeyError, PyMongoError
 
-PAUSE_S = 0.15
+PAUSE_S, BEAT_S = 0.15, 0.02
 log = []
 closing = threading.Event()
 
@@ -19,6 +19,8 @@ def now():
 
 
 class Application(monitoring.CommandListener):
+    sent_at = ended_at = 0
+
     def __init__(self, name, calls=(), **options):
         self.app, self.calls, self.sent = f"python-{name}", calls, []
         self.client = pymongo.MongoClient(sys.argv[1], appname=self.app, event_listeners=[self], **options)
@@ -26,12 +28,14 @@ class Application(monitoring.CommandListener):
 
     def started(self, event):
         self.sent.append("start" if "startTransaction" in event.command else event.command_name)
+        if len(self.sent) == 1:
+            self.sent_at = now()
 
     def succeeded(self, event):
-        pass
+        self.ended_at = now()
 
     def failed(self, event):
-        pass
+        self.ended_at = now()
 
     def attempts(self):
         if "start" not in self.sent:
@@ -47,7 +51,7 @@ class Application(monitoring.CommandListener):
                 call(self)
             except PyMongoError as error:
                 entry["error"] = "own" if isinstance(error, DuplicateKeyError) else type(error).__name__
-            log.append({**entry, "end": now(), "attempts": self.attempts()})
+            log.append({**entry, "end": now(), "attempts": self.attempts(), "ms": self.ended_at - self.sent_at if self.sent else 0})
             i += 1
             time.sleep(PAUSE_S)
 
@@ -55,7 +59,7 @@ class Application(monitoring.CommandListener):
 class Stream(Application):
     """Each event is a call, and so is an opening or a resumption that brings none. An empty getMore has only a duration."""
 
-    failures = start = sent_at = 0
+    failures = start = 0
 
     def note(self, **fields):
         start = self.start if self.failures else self.sent_at
@@ -108,6 +112,7 @@ applications = [
         ("reads", lambda x: x.orders.find_one({"_id": 1}, max_time_ms=1000)),
     ]),
     Application("timeoutMS", [insert, find, find], timeoutMS=2000),
+    Application("maxTimeMS-socketTimeoutMS", [("reads", lambda x: x.orders.find_one({"_id": 1}, max_time_ms=1500))], socketTimeoutMS=1500),
     Application("retryWrites", [insert], retryWrites=False),
     Application("withTransaction", [("writes", transact)]),
 ]
@@ -122,10 +127,13 @@ while not os.path.exists("begun"):
 writers = [threading.Thread(target=application.run) for application in applications]
 for thread in [follower, *writers]:
     thread.start()
-for thread in writers:
-    thread.join()
+standstill_ms = 0
+while any(thread.is_alive() for thread in writers):
+    before = now()
+    time.sleep(BEAT_S)
+    standstill_ms = max(standstill_ms, now() - before - int(BEAT_S * 1000))
 time.sleep(1)
 closing.set()
 follower.join()
 with open("python.json", "w", encoding="utf-8") as file:
-    json.dump(log, file)
+    json.dump([{**call, "standstillMs": standstill_ms} for call in log], file)

@@ -1,10 +1,9 @@
-// Compares a game day's report with the logs of its clients. An entry of a log is {app, kind, start, end, attempts, error?}.
-import os from 'node:os';
-
+// Compares a game day's report with the logs of its clients. An entry of a log is {app, kind, start, end, attempts, error?, ms?,
+// standstillMs}. `ms` runs from its first command to the end of its last one, so it omits the first search for a server, as the
+// report does. `standstillMs` is the longest time in which its process did not run.
 const TICK_MS = 100; // the resolution of the report
-const LAG_MS = 2000; // a busy client measures longer times than a daemon, and it notices a repair later
-// On an overloaded machine, a client itself stands still for seconds, which no daemon sees.
-const clientLagMs = () => LAG_MS * Math.max(1, os.loadavg()[0] / os.availableParallelism());
+const NOTICE_MS = 2000; // a driver notices a repair this much later than the report
+const ERROR_MS = 500; // of a duration, in addition to the client's standstill
 
 const overlaps = (call, { start, ms }, margin) => call.end >= start - margin && call.start <= start + ms + margin;
 const hasFailed = call => call.error && call.error !== 'own';
@@ -15,24 +14,22 @@ const FIGURES = {
   retried: call => call.attempts > 1,
 };
 
-/** Returns the longest time between two completed calls of a kind. */
-function longestSilence(calls, kind) {
-  const ends = calls.filter(call => call.kind === kind && !hasFailed(call)).map(call => call.end);
+/** Returns the longest time without a completed call of a kind. It includes the time before and after them if `edges` has two times. */
+function longestSilence(calls, kind, edges = []) {
+  const ends = [...calls.filter(call => call.kind === kind && !hasFailed(call)).map(call => call.end), ...edges].sort((a, b) => a - b);
   return Math.max(0, ...ends.slice(1).map((end, i) => end - ends[i]));
 }
 
 // The report must count each call of `certain`, and may count those of `possible`.
-function* compareCounts(where, figures, certain, possible) {
+function* compareCounts(where, figures, certain, possible, errorMs) {
   // A reply can arrive just as the client gives up.
   const races = Number(/imeoutMS/.test(figures.app) && possible.some(call => hasFailed(call) || call.attempts > 1));
   for (const [name, applies] of Object.entries(FIGURES)) {
     const least = certain.filter(applies).length - races, most = possible.filter(applies).length + (name === 'calls' ? races : 0);
     if (figures[name] < least || figures[name] > most) yield `${where}: ${name} is ${figures[name]}, but the log has ${least} to ${most}.`;
   }
-  const longest = calls => Math.max(0, ...calls.map(call => call.end - call.start));
-  if (figures.longestMs > longest(possible) + LAG_MS / 2) yield `${where}: longestMs is ${figures.longestMs}, but the log has ${longest(possible)}.`;
-  const answered = longest(certain.filter(call => !call.app.endsWith('stream')));
-  if (figures.longestMs < answered - clientLagMs()) yield `${where}: longestMs is ${figures.longestMs}, but the log has ${answered}.`;
+  const least = Math.max(0, ...certain.map(call => call.ms ?? 0)), most = Math.max(0, ...possible.map(call => call.end - call.start));
+  if (figures.longestMs < least - errorMs || figures.longestMs > most + errorMs) yield `${where}: longestMs is ${figures.longestMs}, but the log has ${least} to ${most}.`;
   if (figures.inDoubt > figures.failed + figures.unfinished) yield `${where}: more writes are in doubt than have failed.`;
 }
 
@@ -40,19 +37,19 @@ function* compareCounts(where, figures, certain, possible) {
 export function* disagreements(report, log) {
   for (const [app, calls] of Map.groupBy(log, call => call.app)) {
     const figuresIn = place => place.applications.find(one => one.app === app), total = figuresIn(report);
-    const seen = calls.filter(call => !report.gaps.some(gap => overlaps(call, gap, LAG_MS)));
+    const seen = calls.filter(call => !report.gaps.some(gap => overlaps(call, gap, NOTICE_MS))), errorMs = ERROR_MS + calls[0].standstillMs;
     if (!total) {
       if (seen.length) yield `${app} is missing.`;
       continue;
     }
-    yield* compareCounts(app, total, seen, calls);
+    yield* compareCounts(app, total, seen, calls, errorMs);
     for (const kind of ['reads', 'writes', 'events'].filter(one => calls.some(call => call.kind === one))) {
-      const logged = longestSilence(calls, kind), reported = total.silentMs[kind];
-      if ((reported ?? 0) < logged - clientLagMs()) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${logged}.`;
+      const least = longestSilence(calls, kind), most = longestSilence(calls, kind, [report.start, report.start + report.ms]), reported = total.silentMs[kind] ?? 0;
+      if (reported < least - errorMs || reported > most + errorMs) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${least} to ${most}.`;
     }
     for (const row of report.incidents) {
       const within = call => call.start >= row.start && call.end <= row.start + row.ms, figures = figuresIn(row);
-      if (figures) yield* compareCounts(`${app} in '${row.command ?? row.fault}'`, figures, seen.filter(within), calls.filter(call => overlaps(call, row, 2 * TICK_MS)));
+      if (figures) yield* compareCounts(`${app} in '${row.command ?? row.fault}'`, figures, seen.filter(within), calls.filter(call => overlaps(call, row, 2 * TICK_MS)), errorMs);
       else if (seen.filter(FIGURES.calls).some(within)) yield `${app} is missing in '${row.command ?? row.fault}'.`;
     }
   }

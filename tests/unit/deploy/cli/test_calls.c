@@ -9,6 +9,7 @@
 
 enum { END_MS = 200000, NUMBERED = ATTEMPT_HAS_NUMBER, STATEMENT = NUMBERED | ATTEMPT_IN_TRANSACTION };
 enum { FIRST = STATEMENT | ATTEMPT_STARTS_TRANSACTION, STREAM = ATTEMPT_OF_STREAM, RESUME = STREAM | ATTEMPT_RESUMES };
+enum { DEADLINE = ATTEMPT_HAS_DEADLINE };
 
 static struct call_tally *tally;
 static struct call_joiner *joiner;
@@ -102,8 +103,29 @@ static void test_timeoutms_allows_further_retries_until_its_deadline(void **stat
   const struct call_attempt second = AT(500, 510, READ, ATTEMPT_RETRIABLE, STEP_DOWN, .max_time_ms = 1500);
   EXPECT("calls=1,retried=1,ms=1010", first, second, AT(1000, 1010, READ, 0, .max_time_ms = 1000));
   EXPECT("calls=2,failed=1,retried=1,ms=510", first, second, AT(2100, 2110, READ, 0, .max_time_ms = 2000));
-  EXPECT("calls=2,failed=1,ms=2001", AT(0, 2001, READ, ATTEMPT_LEFT, .max_time_ms = 2000),
-         AT(2100, 2110, READ, 0, .max_time_ms = 2000));
+  const struct call_attempt quick = AT(0, 1, READ, ATTEMPT_RETRIABLE | DEADLINE, STEP_DOWN, .max_time_ms = 2000);
+  const struct call_attempt next = AT(2100, 2110, READ, 0, .max_time_ms = 2000);
+  EXPECT("calls=1,retried=1,ms=2", quick, quick, AT(1, 2, READ, 0, .max_time_ms = 2000));
+  EXPECT("calls=2,failed=1,retried=1,ms=10", quick, quick, next);
+  EXPECT("calls=2,failed=1,ms=2001", AT(0, 2001, READ, ATTEMPT_LEFT | DEADLINE, .max_time_ms = 2000), next);
+  EXPECT("calls=2,failed=1,ms=10", quick, next);
+  // The socket timeout equals the application's own maxTimeMS.
+  EXPECT("calls=1,retried=1,ms=2110", AT(0, 2001, READ, ATTEMPT_LEFT, .max_time_ms = 2000), next);
+  const struct call_attempt expired = AT(0, 2001, READ, 0, .code = ERR_MaxTimeMSExpired, .max_time_ms = 2000);
+  const struct call_attempt unread = AT(0, 2001, READ, ATTEMPT_LEFT, .code = ERR_MaxTimeMSExpired, .max_time_ms = 2000);
+  EXPECT("calls=1,retried=1,ms=2110", expired, unread, next);
+  EXPECT("calls=2,failed=1,ms=2001", expired, next, unread);
+}
+
+static void test_a_go_query_does_not_show_its_deadline(void **state) {
+  const struct call_attempt error = AT(0, 10, READ, ATTEMPT_RETRIABLE | DEADLINE, .code = ERR_HostUnreachable);
+  const struct call_attempt prompt = AT(20, 30, READ, 0), late = AT(990, 1000, READ, 0);
+  const struct call_attempt unlimited_write = AT(0, 1, WRITE, 0, .session = 2);
+  EXPECT("calls=1,retried=1,ms=30", error, error, prompt);
+  EXPECT("calls=2,failed=1,retried=1,ms=10", error, error, late);
+  EXPECT("calls=1,retried=1,ms=1000", error, AT(0, 10, READ, ATTEMPT_RETRIABLE | DEADLINE, STEP_DOWN), late);
+  EXPECT("calls=3,failed=1,retried=1,ms=10", unlimited_write, error, error, prompt);
+  EXPECT("calls=2,retried=1,ms=1000", unlimited_write, AT(0, 10, READ, ATTEMPT_DROPPED | DEADLINE), error, late);
 }
 
 static void test_a_transaction_is_one_call_with_its_retries(void **state) {
@@ -121,6 +143,8 @@ static void test_a_transaction_is_one_call_with_its_retries(void **state) {
   EXPECT("calls=2,own=1,ms=1020", first, AT(10, 20, WRITE, STATEMENT | ATTEMPT_OWN_ERROR, .code = ERR_DuplicateKey),
          abort, again, commit);
   EXPECT("calls=1,ms=1020", first, abort);
+  EXPECT("calls=2,ms=1020", first, transient, abort, AT(5000, 5010, READ, FIRST, .txn_number = 2),
+         AT(5990, 6000, COMMIT, STATEMENT, .txn_number = 2));
   EXPECT("calls=2,ms=1000", AT(0, 10, ABORT, STATEMENT | ATTEMPT_TRANSIENT, .code = ERR_NoSuchTransaction), again,
          commit);
 }
@@ -162,7 +186,13 @@ static void test_calls_without_a_known_end(void **state) {
   begin();
   call_joiner_add(joiner, (struct call_attempt[]){AT(0, 2, WRITE, ATTEMPT_RUNNING | ATTEMPT_LOST | ATTEMPT_IN_DOUBT)});
   call_tally_gap(tally, 2000, 5000000, "The router ended.");
-  assert_string_equal(counts((struct call_figures[]){measure(END_MS, NULL, 0).total}), "");
+  assert_string_equal(counts((struct call_figures[]){measure(END_MS, NULL, 0).total}), "ms=2");
+}
+
+static void test_a_write_that_begins_after_the_script_is_not_in_doubt(void **state) {
+  EXPECT("calls=1,unfinished=1,ms=900", AT(END_MS + 100, END_MS + 1000, WRITE, ATTEMPT_RUNNING | ATTEMPT_IN_DOUBT));
+  EXPECT("calls=1,unfinished=1,doubt=1,ms=900",
+         AT(END_MS - 100, END_MS + 800, WRITE, ATTEMPT_RUNNING | ATTEMPT_IN_DOUBT));
 }
 
 // --- several daemons ---
@@ -201,11 +231,36 @@ static void test_a_running_attempt_holds_back_its_session(void **state) {
     for (int64_t ms = 2700; ms < 9000; ms += 100)
       assert_true(reply(0, ms, NULL, 0, LIST(AT(1100, ms, WRITE, NUMBERED | ATTEMPT_RUNNING))));
     if (is_killed)
-      attempt_order_lose(order, routers[0]);
+      attempt_order_lose(order, routers[0], true);
     else
       assert_true(reply(0, 9000, LIST(AT(1100, 9000, WRITE, NUMBERED)), NULL, 0));
     assert_string_equal(total_counts(), "calls=2,retried=1,ms=1510");
   }
+}
+
+// The first router is last seen with a waiting write after one second, and it returns after ten. The second one has `later`.
+static const char *after_loss(int flags, bool has_died, struct call_attempt later) {
+  begin();
+  assert_true(reply(0, 1000, NULL, 0, LIST(AT(100, 1000, WRITE, flags | ATTEMPT_RUNNING))));
+  assert_true(reply(1, 20000, LIST(later), NULL, 0));
+  attempt_order_lose(order, routers[0], has_died);
+  call_tally_gap(tally, 1000000, 10000000, "The router ended.");
+  // Another call of its session passes `later` to the tally.
+  assert_true(reply(1, 20000, LIST(AT(19000, 19000, GET_MORE, STREAM, .session = 2)), NULL, 0));
+  return total_counts();
+}
+
+static void test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on(void **state) {
+  const struct call_attempt soon = AT(2000, 2001, WRITE, 0, .session = 2),
+                            late = AT(9990, 9991, WRITE, 0, .session = 2);
+  assert_string_equal(after_loss(0, true, late), "calls=2,failed=1,ms=900");
+  assert_string_equal(after_loss(0, false, late), "calls=2,unfinished=1,ms=900");
+  // A driver would have discarded the session after a network error.
+  assert_string_equal(after_loss(0, true, AT(2000, 2001, WRITE, 0)), "calls=2,unfinished=1,ms=900");
+  assert_string_equal(after_loss(NUMBERED, true, soon), "calls=2,failed=1,ms=900");
+  assert_string_equal(after_loss(NUMBERED, true, late), "calls=2,unfinished=1,ms=900");
+  assert_string_equal(after_loss(NUMBERED, true, AT(2000, 2001, READ, 0, .session = 2)), "calls=2,unfinished=1,ms=900");
+  assert_string_equal(after_loss(FIRST, true, AT(9990, 9991, ABORT, STATEMENT)), "calls=1,failed=1,ms=9891");
 }
 
 static void test_an_attempt_that_comes_too_late_is_not_a_failure(void **state) {
@@ -328,12 +383,15 @@ int main(void) {
       cmocka_unit_test(test_a_retryable_write_has_the_same_session_and_number),
       cmocka_unit_test(test_a_read_is_retried_once_with_an_identical_command),
       cmocka_unit_test(test_timeoutms_allows_further_retries_until_its_deadline),
+      cmocka_unit_test(test_a_go_query_does_not_show_its_deadline),
       cmocka_unit_test(test_a_transaction_is_one_call_with_its_retries),
       cmocka_unit_test(test_a_commit_is_retried_with_its_number),
       cmocka_unit_test(test_a_stream_resumes_in_any_session),
       cmocka_unit_test(test_calls_without_a_known_end),
+      cmocka_unit_test(test_a_write_that_begins_after_the_script_is_not_in_doubt),
       cmocka_unit_test(test_a_paused_router_reports_an_attempt_after_its_retry),
       cmocka_unit_test(test_a_running_attempt_holds_back_its_session),
+      cmocka_unit_test(test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on),
       cmocka_unit_test(test_an_attempt_that_comes_too_late_is_not_a_failure),
       cmocka_unit_test(test_a_call_counts_in_each_span_that_it_overlaps),
       cmocka_unit_test(test_a_silence_belongs_to_the_spans_that_it_meets),

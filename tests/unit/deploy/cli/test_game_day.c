@@ -301,6 +301,16 @@ static void test_names_stay_text_and_gaps_are_named(void **) {
   assert_int_equal(occurrences(markdown, "|"), 5 * 10);
 }
 
+static void test_a_long_name_keeps_the_columns_aligned(void **) {
+  const char *words = "cut sh1-primary --from sh2 --from mongos-1 --from cfg --for 15s";
+  begin();
+  command(words, 110000, ON("sh1-1") ",'for':1000");
+  finish(END_MS);
+  give_all((struct application_figures){"shop"}, 1);
+  assert_parts(formatted(report_build(&input, &keeps_limits), "text", 1),
+               TEXT("\nfault               app |\n%s\n                    shop |\noutside the faults  shop ", words));
+}
+
 static void test_a_comparison_follows_the_words(void **) {
   begin();
   for (int i = 0; i < 3; i++) command(i ? "pause p" : "pause q", 110000 + 5000 * i, ON("sh1-1") ",'for':1000");
@@ -356,6 +366,7 @@ int main(void) {
       cmocka_unit_test(test_bad_limits),
       cmocka_unit_test(test_each_limit_at_its_boundary),
       cmocka_unit_test(test_names_stay_text_and_gaps_are_named),
+      cmocka_unit_test(test_a_long_name_keeps_the_columns_aligned),
       cmocka_unit_test(test_a_comparison_follows_the_words),
       cmocka_unit_test(test_a_long_run_stays_small),
   };
