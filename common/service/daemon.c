@@ -30,6 +30,7 @@
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
 #include "common/service/faults/fault_timers.h"
+#include "common/service/faults/link_delays.h"
 #include "common/service/faults/self_restart.h"
 #include "common/service/options/daemon_help.h"
 #include "common/service/options/option_effects.h"
@@ -292,6 +293,7 @@ static int run(struct process *p) {
   loop_secure(p->loop, p->security);
   workers_open(p->loop);
   watch_signals(p);
+  link_delays_inherit(p->loop);
   (void)operation_start(p->loop, "initandlisten", run_start, p);
   steps_watch(report_slow_step);
   loop_run(p->loop);

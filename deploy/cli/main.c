@@ -46,7 +46,7 @@ static const struct option_group *const kill_groups[] = {&clean_group,  &timer_g
                                                          &router_group, &help_group,  NULL};
 static const struct option_group *const cut_groups[] = {&link_group,   &close_group, &timer_group, &selection_group,
                                                         &router_group, &help_group,  NULL};
-static const struct option_group *const delay_groups[] = {&jitter_group, &timer_group, &selection_group,
+static const struct option_group *const delay_groups[] = {&delay_group,  &timer_group, &selection_group,
                                                           &router_group, &help_group,  NULL};
 static const struct option_group *const hold_groups[] = {&hold_group, &selection_group, &router_group, &help_group,
                                                          NULL};
@@ -131,8 +131,10 @@ static const struct launcher_command commands[] = {
      .page = "faults.md#kill-pause-and-cut"},
     {"join", "[TARGET]", "Reconnect disconnected daemons and clients.", link_groups, 1, command_on_target,
      .example = "sh1", .page = "faults.md"},
-    {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", delay_groups, 2,
-     command_slow_down, .example = "sh2 200ms --jitter 50ms", .page = "faults.md#delay-and-lag"},
+    {"delay", "TARGET TIME",
+     "Delay a daemon's replies by TIME, or give the links of a region or of --from that round trip.", delay_groups, 2,
+     command_slow_down, .example = "sh2 200ms --jitter 50ms", .page = "faults.md#delay-and-lag",
+     .details = "The time 0 ends the target's delays, and 'shardlet delay 0' ends all delays."},
     {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", timed_groups, 2,
      command_slow_down, .example = "sh1-secondary 5s", .page = "faults.md#delay-and-lag"},
     {"hold", "[KIND STEP]",

@@ -108,7 +108,9 @@ static const struct option timer_options[] = {
     {0},
 };
 
-static const struct option jitter_options[] = {
+static const struct option delay_options[] = {
+    LIST("from", "TARGET",
+         "Delay all messages between the target and these daemons, including replication. May be repeated."),
     STRING("jitter", "TIME", "Vary the delay of each reply at random, by up to this time in either direction."),
     {0},
 };
@@ -137,7 +139,7 @@ static const struct option help_options[] = {
 const struct option_group up_group = {NULL, up_options, true}, selection_group = {NULL, selection_options, false},
                           router_group = {NULL, router_options, false}, logs_group = {NULL, logs_options, false},
                           link_group = {NULL, link_options, false}, close_group = {NULL, close_options, false},
-                          timer_group = {NULL, timer_options, false}, jitter_group = {NULL, jitter_options, false},
+                          timer_group = {NULL, timer_options, false}, delay_group = {NULL, delay_options, false},
                           hold_group = {NULL, hold_options, false}, release_group = {NULL, release_options, false},
                           config_group = {NULL, config_options, true}, help_group = {NULL, help_options, false},
                           clean_group = {NULL, clean_options, false},

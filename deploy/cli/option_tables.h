@@ -16,7 +16,7 @@ struct option_group {
 
 extern const struct option_group cluster_group, up_group, test_group, rules_group, report_group, security_group;
 extern const struct option_group plan_group, candidates_group, plan_report_group;
-extern const struct option_group link_group, close_group, clean_group, timer_group, jitter_group, hold_group,
+extern const struct option_group link_group, close_group, clean_group, timer_group, delay_group, hold_group,
     release_group;
 extern const struct option_group selection_group, router_group, fetch_group, logs_group, config_group, help_group;
 

@@ -234,7 +234,7 @@ class Cluster extends EventEmitter {
   restart(target) { return this.#ask({ do: 'restart', what: target }); }
 
   /** @param {string} target @param {number | string} duration @param {DelayOptions} [options] @returns {Promise<Outcome>} */
-  async delay(target, duration, options) { return this.#ask({ do: 'delay', what: target, duration, ...faultFields(options, ['jitter', 'for']) }); }
+  async delay(target, duration, options) { return this.#ask({ do: 'delay', what: target, duration, ...faultFields(options, ['from', 'jitter', 'for']) }); }
 
   /** @param {string} target @param {number | string} duration @param {FaultOptions} [options] @returns {Promise<Outcome>} */
   async lag(target, duration, options) { return this.#ask({ do: 'lag', what: target, duration, ...faultFields(options, ['for']) }); }

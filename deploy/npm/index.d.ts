@@ -111,6 +111,8 @@ export interface KillOptions extends FaultOptions {
 export type CutOptions = (FaultOptions & { from?: string | string[]; close?: boolean }) | string;
 
 export interface DelayOptions extends FaultOptions {
+  /** Delays the links between the target and these daemons instead of its replies. The duration is their round trip. */
+  from?: string | string[];
   /** Varies the delay of each reply at random, by up to this time in either direction. */
   jitter?: number | string;
 }
@@ -159,7 +161,7 @@ export class Cluster extends EventEmitter {
   /** Restarts the target or the whole cluster cleanly, one daemon at a time. */
   restart(target?: string): Promise<Outcome>;
 
-  /** Delays the replies of the target. The duration is in milliseconds, or a text such as "1.5s". 0 ends the delay. */
+  /** Delays the replies of the target, or the links of a region. The duration is in milliseconds, or a text such as "1.5s". 0 ends the delay. */
   delay(target: string, duration: number | string, options?: DelayOptions): Promise<Outcome>;
   /** Makes a secondary apply its log late. 0 ends the lag. */
   lag(target: string, duration: number | string, options?: FaultOptions): Promise<Outcome>;

@@ -10,6 +10,7 @@
 #include "common/net/address.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/trace_notices.h"
+#include "common/net/remote/delay_line.h"
 #include "common/net/remote/links.h"
 #include "common/net/security/security.h"
 #include "common/net/server/cut.h"
@@ -20,7 +21,9 @@
 enum { KEEPALIVE_SECONDS = 10, UNACKNOWLEDGED_MS = 10000 };
 
 static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent);
+static bool write_now(struct channel *c, struct buf *bytes, bool *sent);
 static void start_reading(struct channel *c);
+static void take_input(struct channel *c, const uint8_t *data, ssize_t n);
 
 // --- cut links ---
 
@@ -50,7 +53,7 @@ static void check_silence(uv_timer_t *timer) {
   if (!link_is_cut(c->host, c->port)) {
     end_silence(c);
     if (!c->fail_code) start_reading(c);
-    if (s->unsent.len) (void)write_bytes(c, &s->unsent, &sent);
+    if (s->unsent.len) (void)write_now(c, &s->unsent, &sent);
   } else if (loop_now_ms(c->loop) - s->since_ms >= UNACKNOWLEDGED_MS) {
     channel_fail(c, ERR_HostUnreachable, uv_strerror(UV_ETIMEDOUT));
   }
@@ -70,6 +73,50 @@ static bool keeps_silent(struct channel *c) {
   return true;
 }
 
+// --- slow links ---
+
+// This much may be under way in each direction, as in a TCP window. That is 200 MB/s at a round trip of 300 ms.
+enum { WINDOW_BYTES = 32 * 1024 * 1024 };
+
+// The traffic that follows a delay must not overtake the packets that still wait.
+static bool is_delayed(const struct channel *c, const struct delay_line *line) {
+  return !c->control && (!delay_line_is_empty(line) || link_delay_ms(c->host));
+}
+
+static void arrive_here(void *channel, struct packet *p) {
+  struct channel *c = channel;
+  if (c->fail_code) return;
+  if (p->kind == PACKET_HANDSHAKE) {
+    if (!keeps_silent(c)) start_reading(c);
+    return;
+  }
+  if (c->window_is_full && delay_line_bytes(c->inward) < WINDOW_BYTES) {
+    c->window_is_full = false;
+    if (!c->silence) start_reading(c);
+  }
+  if (!c->fail_code) take_input(c, p->bytes.data, p->kind == PACKET_END ? p->error : (ssize_t)p->bytes.len);
+}
+
+static void delay_input(struct channel *c, struct packet p) {
+  if (!c->inward) c->inward = delay_line_new(c->loop, c->host, arrive_here, c);
+  delay_line_add(c->inward, p);
+  c->window_is_full = delay_line_bytes(c->inward) >= WINDOW_BYTES;
+  if (c->window_is_full || p.kind == PACKET_END) (void)uv_read_stop((uv_stream_t *)&c->tcp);
+}
+
+static void arrive_at_peer(void *channel, struct packet *p) {
+  bool sent;
+  if (p->kind == PACKET_HANDSHAKE)
+    delay_input(channel, *p);
+  else
+    (void)write_now(channel, &p->bytes, &sent); // A failure fails the channel.
+}
+
+static void delay_output(struct channel *c, struct packet p) {
+  if (!c->outward) c->outward = delay_line_new(c->loop, c->host, arrive_at_peer, c);
+  delay_line_add(c->outward, p);
+}
+
 // --- closing and failing ---
 
 static void on_closed(uv_handle_t *handle) {
@@ -84,6 +131,8 @@ static void on_closed(uv_handle_t *handle) {
 void channel_close(struct channel *c) {
   c->on_fail = NULL;
   end_silence(c);
+  delay_line_close(c->outward);
+  delay_line_close(c->inward);
   if (c->control) cut_set_exempt(c->loop, &c->tcp, false);
   if (!c->fail_code) c->fail_code = ERR_HostUnreachable;
   uv_close((uv_handle_t *)&c->tcp, on_closed);
@@ -120,7 +169,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
     *to = uv_buf_init(NULL, 0);                         // on_read() gets UV_ENOBUFS, and the bytes stay in the socket
     return;
   }
-  uint8_t *place = c->tls || c->ignores_input || c->early.len ? NULL : frame_room(&c->frame, &room);
+  bool copies = c->tls || c->ignores_input || c->early.len || is_delayed(c, c->inward);
+  uint8_t *place = copies ? NULL : frame_room(&c->frame, &room);
   c->direct = place != NULL;
   *to = uv_buf_init((char *)(place ? place : c->scratch), place ? (unsigned)room : CHANNEL_READ_BYTES);
 }
@@ -171,24 +221,37 @@ static void take_notices(struct channel *c) {
   }
 }
 
-static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
-  struct channel *c = stream->data;
-  if (c->silence || (n < 0 && keeps_silent(c))) {
-    (void)uv_read_stop(stream);
-    return;
-  }
+// `n` is libuv's error code if it is negative. `data` is NULL if the bytes are already in the frame.
+static void take_input(struct channel *c, const uint8_t *data, ssize_t n) {
   if (n < 0) {
     channel_fail(c, ERR_HostUnreachable, n == UV_EOF ? "connection closed by the other side" : uv_strerror((int)n));
     return;
   }
-  if (c->direct)
+  if (!data)
     frame_filled(&c->frame, (size_t)n);
   else if (c->tls)
-    take_encrypted(c, (const uint8_t *)from->base, (size_t)n);
+    take_encrypted(c, data, (size_t)n);
   else
-    take_bytes(c, (const uint8_t *)from->base, (size_t)n);
+    take_bytes(c, data, (size_t)n);
   if (c->call) take_notices(c);
   if (frame_whole(&c->frame)) event_signal(&c->progress);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
+  struct channel *c = stream->data;
+  if (c->silence || (n < 0 && keeps_silent(c))) {
+    (void)uv_read_stop(stream);
+  } else if (n >= 0 && c->direct) {
+    take_input(c, nullptr, n);
+  } else if (!is_delayed(c, c->inward)) {
+    take_input(c, (const uint8_t *)from->base, n);
+  } else if (n < 0) {
+    delay_input(c, (struct packet){PACKET_END, .error = (int)n});
+  } else if (n) {
+    struct packet p = {PACKET_DATA};
+    buf_add(&p.bytes, from->base, (size_t)n);
+    delay_input(c, p);
+  }
 }
 
 bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message,
@@ -218,10 +281,12 @@ static void on_written(uv_write_t *write, int status) {
 }
 
 size_t channel_backlog(const struct channel *c) {
-  return uv_stream_get_write_queue_size((const uv_stream_t *)&c->tcp) + (c->silence ? c->silence->unsent.len : 0);
+  size_t under_way = delay_line_bytes(c->outward);
+  return uv_stream_get_write_queue_size((const uv_stream_t *)&c->tcp) + (c->silence ? c->silence->unsent.len : 0) +
+         (under_way > WINDOW_BYTES ? under_way - WINDOW_BYTES : 0);
 }
 
-static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent) {
+static bool write_now(struct channel *c, struct buf *bytes, bool *sent) {
   *sent = false;
   if (c->fail_code) return false;
   if (keeps_silent(c)) {
@@ -249,6 +314,14 @@ static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent) {
   free(o);
   channel_fail(c, ERR_HostUnreachable, uv_strerror(rc));
   return false;
+}
+
+static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent) {
+  if (c->fail_code || !is_delayed(c, c->outward)) return write_now(c, bytes, sent);
+  delay_output(c, (struct packet){PACKET_DATA, *bytes});
+  *bytes = (struct buf){};
+  *sent = true;
+  return true;
 }
 
 bool channel_send(struct channel *c, struct buf *bytes, bool *sent) {
@@ -286,7 +359,10 @@ static void on_connected(uv_connect_t *request, int status) {
   free(request);
   if (status == UV_ECANCELED) return; // cancelled by channel_close()
   c->connect_error = !status && reaches_itself(c) ? UV_ECONNREFUSED : status;
-  if (!keeps_silent(c)) start_reading(c);
+  if (is_delayed(c, c->outward))
+    delay_output(c, (struct packet){PACKET_HANDSHAKE}); // TCP's handshake takes a round trip too.
+  else if (!keeps_silent(c))
+    start_reading(c);
 }
 
 static struct channel *start_connecting(struct loop *l, const char *host, bool control, const struct sockaddr *to,

@@ -12,17 +12,19 @@ enum { CHANNEL_READ_BYTES = 64 * 1024 };
 struct channel {
   uv_tcp_t tcp;
   struct loop *loop;
-  struct channel *next, *prev; // its owner's list
-  uint8_t *scratch;            // CHANNEL_READ_BYTES, shared by the channels of a loop
-  struct frame frame;          // the message that is being received
-  struct buf early;            // bytes that have arrived after that message
-  struct event progress;       // signalled when the channel connects, completes a message or fails
-  struct tls_session *tls;     // NULL = none
-  struct silence *silence;     // the traffic that a cut link holds back (links.h), or NULL
-  uint16_t port;               // the peer's port; 0 for IPv6, which the launcher does not use
-  char *host;                  // the name by which it was opened
-  bool control;                // see control.h
+  struct channel *next, *prev;         // its owner's list
+  uint8_t *scratch;                    // CHANNEL_READ_BYTES, shared by the channels of a loop
+  struct frame frame;                  // the message that is being received
+  struct buf early;                    // bytes that have arrived after that message
+  struct event progress;               // signalled when the channel connects, completes a message or fails
+  struct tls_session *tls;             // NULL = none
+  struct silence *silence;             // the traffic that a cut link holds back (links.h), or NULL
+  struct delay_line *outward, *inward; // the traffic that is under way on a slow link; NULL until there is some
+  uint16_t port;                       // the peer's port; 0 for IPv6, which the launcher does not use
+  char *host;                          // the name by which it was opened
+  bool control;                        // see control.h
   bool connected, direct;
+  bool window_is_full;            // it has stopped reading because `inward` is full
   int connect_error;              // libuv's code if the connection attempt has failed, else 0
   bool logged_in;                 // it has authenticated as a member of the cluster
   bool movable;                   // the running call may be sent to another host instead
@@ -68,6 +70,7 @@ void channel_fail(struct channel *c, int32_t code, const char *text);
 // Otherwise *bytes is unchanged. Returns false if the channel has failed, and *sent then says whether any byte has
 // reached the socket.
 [[nodiscard]] bool channel_send(struct channel *c, struct buf *bytes, bool *sent);
+// Returns the number of bytes that wait because the peer or the link does not take them.
 size_t channel_backlog(const struct channel *c);
 // Waits for one whole message other than a notice. The message then belongs to the caller.
 [[nodiscard]] bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message,

@@ -23,6 +23,7 @@
 #include "common/service/faults/fault_records.h"
 #include "common/service/faults/fault_timers.h"
 #include "common/service/faults/holds.h"
+#include "common/service/faults/link_delays.h"
 #include "common/service/faults/self_halt.h"
 #include "common/service/faults/write_stall.h"
 #include "common/service/profiling/client.h"
@@ -255,6 +256,7 @@ void faults_extend_state(void (*append)(void *ctx, bson_t *reply), void *ctx) {
   quiesce_mode_append_state(reply);
   cut_append_state(r->op, reply);
   client_cut_append_state(reply);
+  link_delays_append_state(reply);
   write_blocks_append_state(reply);
   election_times_append(reply);
   unreached_append(r->op->loop, reply);

@@ -29,6 +29,8 @@ struct controller {
                  struct disturbance change, struct election *outcome);
   // Reports an event, and may be NULL. `d` is NULL if the event concerns no single daemon.
   void (*announce)(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text);
+  // Returns a new roster, or NULL. Only the launcher has this hook, and its `ctx` outlives the controller.
+  struct roster *(*look)(struct operation *op, void *ctx);
   // Starts an operation that runs cluster_hold_follow() with a controller of its own.
   struct operation *(*start_follower)(struct loop *l, const struct controller *c);
 };

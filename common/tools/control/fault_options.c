@@ -21,7 +21,7 @@ static const struct {
     {"continue", "what wait"},
     {"cut", "what from close for wait"},
     {"join", "what from wait"},
-    {"delay", "what duration jitter for wait"},
+    {"delay", "what from duration jitter for wait"},
     {"lag", "what duration for wait"},
     {"hold", "what step wait"},
     {"release", "what step next wait"},

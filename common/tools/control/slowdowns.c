@@ -2,6 +2,7 @@
 #include "common/bson/doc.h"
 #include "common/tools/control/broadcast.h"
 #include "common/tools/control/fault_options.h"
+#include "common/tools/control/link_delay_request.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 
@@ -16,6 +17,13 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
   return arena_printf(a, "%s lags behind the primary by %lld ms", d->name, ms);
 }
 
+static struct daemon_list with_reply_delay(struct arena *a, const struct daemon_list *daemons) {
+  struct daemon_list delayed = {};
+  for (size_t i = 0; i < daemons->n; i++)
+    if (doc_i64(daemons->items[i]->faults, "delayMs", 0)) daemon_list_add(a, &delayed, daemons->items[i]);
+  return delayed;
+}
+
 [[nodiscard]] static bool slow_down(struct operation *op, const struct controller *c, bool lags, const bson_t *request,
                                     bson_t *reply, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
@@ -25,7 +33,7 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
   struct broadcast_result result;
   int64_t ms = doc_i64(request, "duration", 0), jitter_ms = doc_i64(request, "jitter", 0),
           for_ms = doc_i64(request, "for", 0);
-  if (!what)
+  if (!what && (lags || ms))
     return error_set(err, ERR_BadValue, "The target is missing. An example is %s-secondary.",
                      target_example_set(c->roster));
   if (!target_select(c->roster, what, &asked, err)) return false;
@@ -35,7 +43,10 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
   bson_t *command = ARENA_BCON(a, lags ? "_shardletLag" : "_shardletDelay", BCON_INT64(ms), "jitterMs",
                                BCON_INT64(jitter_ms), "forMs", BCON_INT64(for_ms));
   if (!broadcast_fault(op, &asked, command, !ms, &result, err)) return false;
-  struct daemon_list done = result.done;
+  const char *links = nullptr;
+  if (!lags && !ms && !link_delays_end(op, c, request, &links, err)) return false;
+  // A repair of the whole cluster names only the daemons that it changes.
+  struct daemon_list done = what ? result.done : with_reply_delay(a, &result.done);
   for (size_t i = 0; i < done.n; i++) {
     bool dormant = lags && ms && !daemon_is(done.items[i], DAEMON_SECONDARY);
     const char *line =
@@ -46,12 +57,14 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
   }
   buf_printf(&lines, "%s", result.missed);
   daemon_list_append(a, &done, "names", reply);
-  if (result.later) buf_printf(&lines, "%s%s", done.n ? "\n" : "", result.later);
-  return BSON_APPEND_UTF8(reply, "text", buf_str(&lines));
+  if (links) buf_printf(&lines, "%s%s", lines.len ? "\n" : "", links);
+  if (result.later) buf_printf(&lines, "%s%s", lines.len ? "\n" : "", result.later);
+  return BSON_APPEND_UTF8(reply, "text", lines.len ? buf_str(&lines) : "There was nothing to do.");
 }
 
 bool request_delay(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                    struct error *err) {
+  if (delay_names_links(request)) return request_link_delay(op, c, request, reply, err);
   return slow_down(op, c, false, request, reply, err);
 }
 

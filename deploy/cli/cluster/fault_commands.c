@@ -101,13 +101,15 @@ int command_on_target(const char *name, struct command_line *line) {
 int command_slow_down(const char *name, struct command_line *line) {
   struct error err;
   int64_t ms = 0;
-  if (line->n_words < 2) {
+  bool ends_all = !strcmp(name, "delay") && line->n_words == 1 && !strcmp(line->words[0], "0");
+  if (line->n_words < 2 && !ends_all) {
     (void)error_set(&err, ERR_BadValue, "shardlet %s needs a target and a duration, as in 'shardlet %s TARGET 200ms'.",
                     name, name);
     return print_error(&err);
   }
-  if (!duration_parse(line->words[1], &ms, &err)) return print_error(&err);
+  if (!ends_all && !duration_parse(line->words[1], &ms, &err)) return print_error(&err);
   bson_t *request = request_for(name, line);
+  if (ends_all) request = DOC_WITHOUT(line->arena, request, "what");
   BSON_APPEND_INT64(request, "duration", ms);
   return send_and_print(line, request);
 }

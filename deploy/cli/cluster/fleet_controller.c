@@ -77,6 +77,10 @@ static struct operation *start_follower(struct loop *l, const struct controller 
   return operation_start(l, "hold", follow_hold, c->ctx);
 }
 
+static struct roster *look(struct operation *op, void *fleet) {
+  return ((struct fleet *)fleet)->stopping ? nullptr : fleet_look(op, fleet, nullptr);
+}
+
 struct controller fleet_controller(struct operation *op, struct fleet *f) {
   return fleet_controller_of(f, fleet_look(op, f, NULL));
 }
@@ -90,5 +94,6 @@ struct controller fleet_controller_of(struct fleet *f, struct roster *roster) {
                              .cut_is_timed = cut_is_timed,
                              .settle = settle,
                              .announce = announce,
+                             .look = look,
                              .start_follower = start_follower};
 }

@@ -11,6 +11,7 @@
 #include "common/net/remote/links.h"
 #include "common/net/server/cut.h"
 #include "common/service/faults/fault_timers.h"
+#include "common/service/faults/link_delays.h"
 #include "common/service/start_progress.h"
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/daemon_command.h"
@@ -54,6 +55,7 @@ bool member_start(struct fleet *f, struct member *m, struct error *err) {
   (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
   launcher_secret_create();
   if (f->links) (void)setenv(LINKS_VARIABLE, arena_printf(f->arena, "%d:%td", f->links_fd, m - f->members), 1);
+  link_delays_export(a, m->host);
   advertising_export(a, m);
   // The child inherits the launcher's signal handlers, which would swallow a SIGTERM that arrives before execve().
   sigset_t all, before;

@@ -98,7 +98,7 @@ static bool is_down(const bson_t *member) {
 }
 
 static bool has_fault(const bson_t *member) {
-  static const char *const fields[] = {"cutFrom", "clientCuts", "stalled", "delayMs", "lagMs"};
+  static const char *const fields[] = {"cutFrom", "clientCuts", "stalled", "delayMs", "delayedLinks", "lagMs"};
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
     if (doc_has(member, fields[i])) return true;
   return is_down(member) || has_state(member, "paused") || has_state(member, "cut off");
@@ -127,6 +127,7 @@ void test_cluster_repair(const struct test_cluster *c, const bson_t *status) {
   // A daemon that does not respond cannot show its other faults, so all repairs are sent.
   send_repair(c, "continue", NULL);
   send_repair(c, "join", NULL);
+  send_repair(c, "delay", NULL);
   bool has_reporter = false;
   for (const bson_t **m = members; *m; m++) {
     const char *name = doc_str(*m, "name", "");
@@ -135,7 +136,6 @@ void test_cluster_repair(const struct test_cluster *c, const bson_t *status) {
       continue;
     }
     has_reporter |= can_report(c, *m);
-    send_repair(c, "delay", name);
     send_repair(c, "lag", name);
   }
   send_repair(c, "release", NULL);

@@ -9,6 +9,7 @@
 #include "common/tools/control/daemon_controller.h"
 #include "common/tools/control/fault_command.h"
 #include "common/tools/control/fault_options.h"
+#include "common/tools/control/link_delay_spread.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 #include "common/service/faults/faults.h"
@@ -40,6 +41,10 @@ struct discovery_seeds router_discovery_seeds(struct operation *op, struct route
 
 [[nodiscard]] static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
   return fault_command_run(r, find_seeds, reply, err);
+}
+
+[[nodiscard]] static bool run_delay_links(struct request *r, bson_t *reply, struct error *err) {
+  return link_delays_command_run(r, find_seeds, reply, err);
 }
 
 // --- delay and lag ---
@@ -117,6 +122,7 @@ static struct command_note begin_note(const struct request *r, const char *name,
 const struct command router_fault_commands[] = {
     {"shardletFault", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_fault,
      "Runs a fault command of the program shardlet (tests only)."},
+    LINK_DELAYS_COMMAND(run_delay_links),
     {"shardletDelay", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_delay,
      "Delays the replies of a member, a replica set or this router (tests only)."},
     {"shardletLag", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_lag,
