@@ -4,6 +4,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/bson/doc_array.h"
+#include "common/bson/elements.h"
 #include "common/net/server/delivery.h"
 #include "common/service/cursors/cursor_time.h"
 #include "common/service/profiling/client.h"
@@ -16,12 +17,14 @@ enum { HASHED_BYTES = 4096 }; // of one field
 // --- the request ---
 
 static uint64_t hash_bytes(uint64_t hash, const uint8_t *data, size_t len) {
-  size_t at = 0, end = BSON_MIN(len, HASHED_BYTES);
-  for (uint64_t word; at + sizeof word <= end; at += sizeof word) {
-    memcpy(&word, data + at, sizeof word);
+  uint64_t word;
+  size_t end = BSON_MIN(len, HASHED_BYTES);
+  if (end < sizeof word) return fnv1a_64(hash + len, data, end);
+  for (size_t at = 0; at < end; at += sizeof word) {
+    memcpy(&word, data + BSON_MIN(at, end - sizeof word), sizeof word); // The last word overlaps the one before it.
     hash = hash_mix(hash ^ word);
   }
-  return fnv1a_64(hash + len, data + at, end - at);
+  return hash + len;
 }
 
 static uint64_t hash_text(uint64_t hash, const char *text) {
@@ -31,11 +34,11 @@ static uint64_t hash_text(uint64_t hash, const char *text) {
 // A retry can have a later cluster time and less time left. Drivers append the session and the fields that begin with a
 // dollar sign after the application's arguments, so the search can end at the first of them.
 static uint64_t hash_arguments(uint64_t hash, const bson_t *body) {
-  for (bson_iter_t it = doc_iter(body); bson_iter_next(&it);) {
-    const char *name = bson_iter_key_unsafe(&it);
-    if (*name == '$' || (*name == 'l' && !strcmp(name, "lsid"))) break;
+  for (struct elements e = elements_of(body); elements_next(&e);) {
+    const char *name = elements_name(&e);
+    if (*name == '$' || (*name == 'l' && name[1] == 's' && !strcmp(name, "lsid"))) break;
     if ((*name == 'm' && !strcmp(name, "maxTimeMS")) || (*name == 'r' && !strcmp(name, "readConcern"))) continue;
-    hash = hash_bytes(hash, it.raw + it.off, it.next_off - it.off);
+    hash = hash_bytes(hash, e.data + e.at, e.next - e.at);
   }
   return hash;
 }

@@ -17,6 +17,7 @@ enum {
   FETCH_MS = 100,
   // A daemon logs nothing until the first fetch, which must therefore reach a new process before the drivers do.
   RECONNECT_MS = 15,
+  LONG_WAIT_FETCH_MS = 15,
   HURRY_US = 120000000,
   REFUSED_MS = 1000,
   REPLY_MS = 3000,
@@ -117,7 +118,8 @@ static struct call_attempt *read_attempts(struct arena *a, const struct source *
   return all;
 }
 
-static void take_reply(struct arena *a, struct source *s, const bson_t *reply, int64_t sent_us) {
+// Returns the pause before the next fetch.
+static int64_t take_reply(struct arena *a, struct source *s, const bson_t *reply, int64_t sent_us) {
   int64_t now_us = clock_mono_us(), remote_us = doc_i64(reply, "nowUs", 0);
   const char *name;
   note_gaps(s, reply, now_us);
@@ -135,7 +137,12 @@ static void take_reply(struct arena *a, struct source *s, const bson_t *reply, i
   if (!attempt_order_add(s->calls->order, s->attempts, &batch))
     add_gap(s, s->replied_us, now_us, "reported some attempts too late to tell whether they were retried.");
   s->replied_us = batch.now_us;
-  if (!batch.has_more) s->tried_us = sent_us;
+  if (batch.has_more) return 0;
+  s->tried_us = sent_us;
+  for (const struct call_attempt *x = batch.running; x && x < batch.running + batch.n_running; x++)
+    if (x->end_us - x->start_us >= LONG_WAIT_US - FETCH_MS * 1000L) // A long list takes long to make.
+      return BSON_MIN(LONG_WAIT_FETCH_MS + (int64_t)batch.n_running / 100, FETCH_MS);
+  return FETCH_MS;
 }
 
 // A router that is not in the URI is reached through the observing one, because its address may be valid only inside the
@@ -163,8 +170,7 @@ static int64_t poll_source(struct operation *op, struct source *s) {
   if (fetch(op, s, &reply, &err)) {
     s->refusal = 0;
     s->has_ended = false;
-    take_reply(op->arena, s, reply, sent_us);
-    return doc_has(reply, "more") ? 0 : FETCH_MS;
+    return take_reply(op->arena, s, reply, sent_us);
   }
   if (op->killed) return 0;
   s->tried_us = clock_mono_us();

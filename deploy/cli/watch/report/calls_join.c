@@ -23,7 +23,7 @@ struct open_call {
   struct call_attempt last;  // the attempt that decides the outcome
   bool is_applied, is_aborted;
   bool is_dirty; // an attempt has met a network error, after which a driver gives an implicit session to no other call
-  bool has_unseen_retry;
+  bool has_unknown_end;
   bool is_followed; // its session has begun another call
 };
 
@@ -111,15 +111,17 @@ static void begin_call(struct open_call *c, const struct call_attempt *a) {
   add_attempt(c, a);
 }
 
-// The reply may have left between the last fetch and the end of the process. The driver then uses the session again.
+// The reply may have left between the last fetch and the end of the process, unless the call had waited so long that the fetches
+// were frequent. Most drivers use the session again only after a reply, but the Node.js driver can also do so after the loss.
 static bool was_lost_with_daemon(const struct open_call *c) {
-  return (c->last.flags & NO_REPLY) == ATTEMPT_LOST && (!c->is_followed || c->is_aborted);
+  return (c->last.flags & NO_REPLY) == ATTEMPT_LOST &&
+         (!c->is_followed || c->is_aborted || duration_us(&c->last) >= LONG_WAIT_US);
 }
 
 static enum call_outcome outcome_of(const struct open_call *c) {
   const struct call_attempt *a = &c->last;
   bool is_brief = c->call.end_us - c->call.start_us < TRACE_SLOW_US && c->call.attempts == 1;
-  if (a->kind == ATTEMPT_ABORT || is_barely_seen(a) || c->has_unseen_retry) return CALL_ABANDONED;
+  if (a->kind == ATTEMPT_ABORT || is_barely_seen(a) || c->has_unknown_end) return CALL_ABANDONED;
   if (a->flags & ATTEMPT_LEFT) return is_brief ? CALL_CANCELED : CALL_FAILED;
   if (a->flags & ATTEMPT_DROPPED) return CALL_FAILED;
   if (a->flags & NO_REPLY) return is_brief ? CALL_ABANDONED : was_lost_with_daemon(c) ? CALL_LOST : CALL_UNFINISHED;
@@ -194,11 +196,13 @@ static bool may_retry_transaction(const struct open_call *c, const struct call_a
   return is_transient && (repeats_command(c, a) || !(c->first.flags & ATTEMPT_STARTS_TRANSACTION));
 }
 
-// If a number is missing, no daemon has seen one of the transactions, and the driver may have given up there.
+// In two cases, the driver may have given up instead. If a number is missing, no daemon has seen one of the transactions. If the
+// daemon was lost, the Node.js driver can omit the label, so only a prompt transaction is certain to be a retry.
 static bool retries_transaction(struct open_call *c, const struct call_attempt *a) {
   if (!may_retry_transaction(c, a)) return false;
-  c->has_unseen_retry = a->txn_number > c->last.txn_number + 1;
-  return !c->has_unseen_retry;
+  c->has_unknown_end = a->txn_number > c->last.txn_number + 1 ||
+                       (c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US);
+  return !c->has_unknown_end;
 }
 
 // The first error of a transaction is its cause, because the later commands fail only since it has been aborted.

@@ -15,11 +15,14 @@
 #include "common/tools/calls/attempt.h"
 #include "deploy/cli/watch/report/calls.h"
 
+// While an attempt has waited this long, the reader must fetch so often that it would hardly miss the reply.
+enum { LONG_WAIT_US = 1000000 };
+
 enum call_outcome : uint8_t {
   CALL_SUCCEEDED,
   CALL_OWN_ERROR,
   CALL_FAILED,
-  // It was waiting when its daemon ended, and its session did not return. That is a failure, unless a retry may be missing.
+  // It was waiting when its daemon ended. That is a failure, unless a retry may be missing.
   CALL_LOST,
   CALL_UNFINISHED,
   // Its client left after less than 100 ms. That is a failure, unless the application was ending.

@@ -11,6 +11,7 @@ enum {
   INSIDE_US = 50000,
   // A process that resumes can answer a fetch before it has read the requests that arrived during its pause.
   SETTLING_REPLIES = 3,
+  SETTLING_US = 90000, // the least time between two of these replies
 };
 
 struct attempt_source {
@@ -150,6 +151,7 @@ bool attempt_order_add(struct attempt_order *o, struct attempt_source *s, const 
     }
     ARRAY_PUSH(s->running, s->n_running, s->capacity, *a);
   }
+  if (batch->now_us - s->replies_us[SETTLING_REPLIES - 1] < SETTLING_US) return is_complete;
   memmove(s->replies_us, s->replies_us + 1, sizeof s->replies_us - sizeof *s->replies_us);
   s->replies_us[SETTLING_REPLIES - 1] = batch->now_us;
   int64_t reported_us = INT64_MAX;

@@ -80,8 +80,9 @@ class Stream(Application):
             self.note(kind="opening")
         if cursor.get("nextBatch") == []:
             self.note(kind="empty")
+        start = self.start if self.failures else self.sent_at
         for _ in cursor.get("firstBatch", cursor.get("nextBatch", [])):
-            self.note()
+            self.note(start=start)
 
     def run(self):
         while not closing.is_set():

@@ -42,14 +42,18 @@ export function* disagreements(report, log) {
       if (seen.length) yield `${app} is missing.`;
       continue;
     }
-    yield* compareCounts(app, total, seen, calls, errorMs);
+    // If a read has failed because its retry reached no daemon, the next read can look like that retry.
+    const possible = calls.map((call, i) => call.kind === 'reads' && hasFailed(call) && call.attempts === 1 && !seen.includes(call)
+      ? { ...call, end: (calls[i + 1] ?? call).end, attempts: 2 } : call);
+    yield* compareCounts(app, total, seen, possible, errorMs);
     for (const kind of ['reads', 'writes', 'events'].filter(one => calls.some(call => call.kind === one))) {
-      const least = longestSilence(calls, kind), most = longestSilence(calls, kind, [report.start, report.start + report.ms]), reported = total.silentMs[kind] ?? 0;
+      const observed = calls.filter(call => !report.gaps.some(gap => overlaps(call, gap, 0))), reported = total.silentMs[kind] ?? 0;
+      const least = longestSilence(calls, kind), most = longestSilence(observed, kind, [report.start, report.start + report.ms]);
       if (reported < least - errorMs || reported > most + errorMs) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${least} to ${most}.`;
     }
     for (const row of report.incidents) {
       const within = call => call.start >= row.start && call.end <= row.start + row.ms, figures = figuresIn(row);
-      if (figures) yield* compareCounts(`${app} in '${row.command ?? row.fault}'`, figures, seen.filter(within), calls.filter(call => overlaps(call, row, 2 * TICK_MS)), errorMs);
+      if (figures) yield* compareCounts(`${app} in '${row.command ?? row.fault}'`, figures, seen.filter(within), possible.filter(call => overlaps(call, row, 2 * TICK_MS)), errorMs);
       else if (seen.filter(FIGURES.calls).some(within)) yield `${app} is missing in '${row.command ?? row.fault}'.`;
     }
   }

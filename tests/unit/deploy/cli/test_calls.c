@@ -257,6 +257,12 @@ static void test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on(void **
   assert_string_equal(after_loss(0, false, late), "calls=2,unfinished=1,ms=900");
   // A driver would have discarded the session after a network error.
   assert_string_equal(after_loss(0, true, AT(2000, 2001, WRITE, 0)), "calls=2,unfinished=1,ms=900");
+  const struct call_attempt stuck = AT(0, 1000, WRITE, ATTEMPT_LOST),
+                            statement = AT(0, 1000, READ, FIRST | ATTEMPT_LOST);
+  EXPECT("calls=2,failed=1,ms=1000", stuck, AT(2000, 2001, WRITE, 0));
+  const struct call_attempt abort = AT(1000, 1010, ABORT, STATEMENT);
+  EXPECT("calls=1,retried=1,ms=1030", statement, abort, AT(1020, 1030, READ, FIRST, .txn_number = 1));
+  EXPECT("calls=2,ms=1010", statement, abort, AT(1200, 1210, READ, FIRST, .txn_number = 1));
   assert_string_equal(after_loss(NUMBERED, true, soon), "calls=2,failed=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, late), "calls=2,unfinished=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, AT(2000, 2001, READ, 0, .session = 2)), "calls=2,unfinished=1,ms=900");
