@@ -10,7 +10,7 @@ import { administer } from '../../support/wire.mjs';
 
 const faultsOf = host => administer(host, { _shardletFaults: 1 });
 /** Returns the round trips from a daemon to its distant peers, by their ids. */
-const linksOf = async host => Object.fromEntries(((await faultsOf(host)).delayedLinks ?? []).map(({ peer, ms }) => [peer, ms]));
+const linksOf = async host => Object.fromEntries(((await faultsOf(host)).delayedLinks ?? []).map(({ peer, ms }) => [peer, Number(ms)]));
 const hasLinks = (host, expected) => untilNoError(async () => assert.deepEqual(await linksOf(host), expected) ?? true);
 
 async function takesAtLeast(ms, operation) {
