@@ -57,6 +57,11 @@ const char *fleet_set_name(int set, char buf[8]) {
   return buf;
 }
 
+const char *fleet_member_tags(const struct fleet *f, int member) {
+  static const char *const tags[] = {",'tags':{'region':'r0'}", ",'tags':{'region':'r1'}", ",'tags':{'region':'r2'}"};
+  return f->plan.regions ? tags[member % f->plan.regions] : "";
+}
+
 static int index_of(const struct fleet *f, const struct member_daemon *d) {
   return (int)(d - f->daemons);
 }
@@ -339,13 +344,13 @@ static bool add_set(struct fleet *f, int set) {
 }
 
 static bool initiate(struct fleet *f, int set) {
-  char config[600], name[8];
+  char config[900], name[8];
   size_t n = (size_t)snprintf(config, sizeof config, "{'replSetInitiate':{'_id':'%s','version':1%s,'members':[",
                               fleet_set_name(set, name), set ? "" : ",'configsvr':true");
   for (int m = 0; m < fleet_members(f, set); m++)
     n += (size_t)snprintf(config + n, sizeof config - n, "%s{'_id':%d,'host':'127.0.0.1:%d'%s}", m ? "," : "", m,
                           fleet_member(f, set, m)->proxy_port,
-                          m < fleet_data_members(f, set) ? "" : ",'arbiterOnly':true");
+                          m < fleet_data_members(f, set) ? fleet_member_tags(f, m) : ",'arbiterOnly':true");
   if (f->plan.election_ms)
     (void)snprintf(config + n, sizeof config - n, "],'settings':{'electionTimeoutMillis':%d}}}", f->plan.election_ms);
   else
@@ -393,6 +398,9 @@ static bool add_routers(struct fleet *f) {
     struct process *p = &f->daemons[f->n - 1].process;
     (void)snprintf(p->arguments, sizeof p->arguments, "--configdb %s --addShards %s", config, shards);
     add_arguments(&f->daemons[f->n - 1], f->tuning.routers);
+    if (f->plan.regions)
+      add_arguments(&f->daemons[f->n - 1], i ? "--region r1 --setParameter enableTestCommands=1"
+                                             : "--region r0 --setParameter enableTestCommands=1");
     daemon_start(f, &f->daemons[f->n - 1]);
   }
   return true;

@@ -29,6 +29,7 @@ struct fleet_plan {
   int config_members;          // 0 means one replica set without routers, which only the simulation supports
   int election_ms;             // electionTimeoutMillis, or 0 for the default
   int tuned_percent;           // the share of the tunables that get a random value
+  int regions;                 // the members of each set and the routers are in r0, r1 and so on in turn; may be 0
   bool arbiter;                // the last member of each shard with several members is an arbiter
   bool small_disks;            // of the last shard's members, where this user may mount
   bool lone_last_shard;        // the last shard has one member, whatever `members` is
@@ -65,6 +66,8 @@ const char *fleet_set_name(int set, char buf[8]);                         // "cf
 bool fleet_set_is_well(struct fleet *f, int set);                         // every member has caught up, and votes
 struct member_daemon *fleet_primary(struct fleet *f, int set);            // asks; NULL = none answers as one
 int fleet_data_members(const struct fleet *f, int set); // Counts the members that precede the set's arbiter, if any.
+// Returns the text that follows the other fields of this member in a configuration.
+const char *fleet_member_tags(const struct fleet *f, int member);
 mongoc_client_t *fleet_direct_client(const struct member_daemon *d, int wait_ms); // not through its proxy
 mongoc_client_t *fleet_router_client(struct fleet *f, int routers); // bit i: router i; for workloads; safe anywhere
 

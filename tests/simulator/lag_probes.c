@@ -11,6 +11,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/remote/provenance.h"
 #include "common/node/internal.h"
+#include "common/repl/consensus/transport.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/members/delay.h"
 #include "common/repl/members/initial_sync.h"
@@ -47,7 +48,12 @@ static int own_set(void) {
 static uint64_t applied_by(const struct repl *r, const struct member *m) {
   if (m->id == r->id) return r->apply.last.ts;
   const struct machine *at = machine_at((int)strtol(strrchr(m->address, ':') + 1, NULL, 10));
-  return m->role == ROLE_VOTER && !arbiter_is_at(r, m->address) ? lag_applied_time(at->index) : 0;
+  if (m->role != ROLE_VOTER || arbiter_is_at(r, m->address)) return 0;
+  // A distant member counts as soon as it has stored the entries. promises.c checks its acknowledgements.
+  const struct report *told = transport_report(r->transport, m->id);
+  bool has_stored_all =
+      told && told->prompt && r->role.leading && consensus_match(r->consensus, m->id) >= r->apply.index;
+  return has_stored_all ? r->apply.last.ts : lag_applied_time(at->index);
 }
 
 static bool is_following(const struct repl *r) {

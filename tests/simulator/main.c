@@ -28,6 +28,7 @@ struct settings {
   long jobs;
   const char *folder, *workload;
   enum rollbacks_choice rollbacks;
+  bool regions;
   const char *command; // repeats a run if SEED=N is appended
 };
 
@@ -99,8 +100,12 @@ static void use_huge_pages(void) {
   static const int fatal[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGXCPU};
   static char folder[PATH_MAX], signal_stack[SIGNAL_STACK_BYTES];
   (void)snprintf(folder, sizeof folder, "%s/seed-%llu", s->folder, (unsigned long long)seed);
-  request = (struct run_request){
-      .seed = seed, .folder = folder, .workload = s->workload, .rollbacks = s->rollbacks, .watched = keeps_histories};
+  request = (struct run_request){.seed = seed,
+                                 .folder = folder,
+                                 .workload = s->workload,
+                                 .rollbacks = s->rollbacks,
+                                 .regions = s->regions,
+                                 .watched = keeps_histories};
   (void)sigaltstack(&(stack_t){.ss_sp = signal_stack, .ss_size = sizeof signal_stack}, NULL);
   for (size_t i = 0; i < sizeof fatal / sizeof *fatal; i++)
     (void)sigaction(fatal[i], &(struct sigaction){.sa_handler = on_fatal_signal, .sa_flags = SA_ONSTACK}, NULL);
@@ -179,12 +184,17 @@ static bool read_seeds(const char *text, struct settings *s) {
 }
 
 static bool read_settings(int argc, char **argv, struct settings *s) {
-  static const struct option options[] = {
-      {"seed", required_argument, NULL, 'n'},     {"seeds", required_argument, NULL, 'N'},
-      {"jobs", required_argument, NULL, 'j'},     {"folder", required_argument, NULL, 'f'},
-      {"workload", required_argument, NULL, 'w'}, {"rollbacks", required_argument, NULL, 'r'},
-      {"command", required_argument, NULL, 'c'},  {"log", no_argument, NULL, 'l'},
-      {"histories", no_argument, NULL, 'h'},      {0}};
+  static const struct option options[] = {{"seed", required_argument, NULL, 'n'},
+                                          {"seeds", required_argument, NULL, 'N'},
+                                          {"jobs", required_argument, NULL, 'j'},
+                                          {"folder", required_argument, NULL, 'f'},
+                                          {"workload", required_argument, NULL, 'w'},
+                                          {"rollbacks", required_argument, NULL, 'r'},
+                                          {"command", required_argument, NULL, 'c'},
+                                          {"log", no_argument, NULL, 'l'},
+                                          {"histories", no_argument, NULL, 'h'},
+                                          {"regions", no_argument, NULL, 'R'},
+                                          {0}};
   for (int o; (o = getopt_long(argc, argv, "", options, NULL)) >= 0;) {
     s->many |= o == 'N';
     if (o == '?' || ((o == 'n' || o == 'N') && !read_seeds(optarg, s))) return false;
@@ -194,6 +204,7 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
     if (o == 'r' && strcmp(optarg, "0") != 0 && strcmp(optarg, "1") != 0) return false;
     if (o == 'r') s->rollbacks = *optarg == '1' ? ROLLBACKS_ALWAYS : ROLLBACKS_NEVER;
     if (o == 'c') s->command = optarg;
+    s->regions |= o == 'R';
     keeps_log |= o == 'l';
     keeps_histories |= o == 'h';
   }
@@ -206,7 +217,7 @@ int main(int argc, char **argv) {
       .first = 1, .last = 1, .jobs = 1, .folder = "build/simulator/runs", .command = "make simulate-cluster"};
   if (!read_settings(argc, argv, &s)) {
     (void)fprintf(stderr, "usage: simulate-cluster [--seed N | --seeds A-B] [--jobs N] [--workload NAME] [--log] "
-                          "[--histories] [--rollbacks 0|1] [--folder DIR] [--command TEXT]\n");
+                          "[--histories] [--rollbacks 0|1] [--regions] [--folder DIR] [--command TEXT]\n");
     return USAGE_ERROR;
   }
   situations_start();

@@ -76,8 +76,8 @@ simulate-cluster: c-test-deps
 	$(if $(SAN)$(TSAN),$(error The sanitizers cannot follow the simulated threads. Use the ordinary build))
 	$(build) $(SIMULATOR)/simulate-cluster
 	@$(SIMULATOR)/simulate-cluster --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
-	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(if $(ROLLBACKS),--rollbacks $(ROLLBACKS)) $(SIMULATION) \
-	  --command "make simulate-cluster$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))$(if $(ROLLBACKS), ROLLBACKS=$(ROLLBACKS))"
+	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(if $(ROLLBACKS),--rollbacks $(ROLLBACKS)) $(if $(REGIONS),--regions) $(SIMULATION) \
+	  --command "make simulate-cluster$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))$(if $(ROLLBACKS), ROLLBACKS=$(ROLLBACKS))$(if $(REGIONS), REGIONS=1)"
 
 .PHONY: check-claims
 check-claims: c-test-deps

@@ -23,9 +23,9 @@ static const char *members_with_delay(struct actor *a, const bson_t *reply, int 
       delay = seconds;
       priority = !seconds;
     }
-    const char *role = doc_bool(&m, "arbiterOnly", false)
-                           ? "'arbiterOnly':true"
-                           : TEXT(a, "'priority':%d,'secondaryDelaySecs':%d", priority, delay);
+    const char *role = doc_bool(&m, "arbiterOnly", false) ? "'arbiterOnly':true"
+                                                          : TEXT(a, "'priority':%d,'secondaryDelaySecs':%d%s", priority,
+                                                                 delay, fleet_member_tags(&a->run->fleet, own));
     list = actor_join(a, list, TEXT(a, "{'_id':%d,'host':'%s',%s}", own, doc_str(&m, "host", ""), role));
   }
   return list;

@@ -8,11 +8,14 @@ enum { CLIENT_MS = 2000, PROBE_MS = 80, POLL_MS = 100, ELECTION_TIMEOUTS = 5, RE
 
 static const struct probe {
   const char *name, *fields;
-  bool is_read; // with the parameter rollbacks, a client's read may be stale
+  bool is_read;    // with the parameter rollbacks, a client's read may be stale
+  bool uses_lease; // a primary with a distant majority does not confirm it (common/repl/distance.h)
 } probes[] = {
-    {"a majority read", "'find':'none','readConcern':{'level':'majority'}", true},
-    {"a snapshot read", "'find':'none','readConcern':{'level':'snapshot'}", true},
-    {"a write that matches nothing", "'delete':'none','deletes':[{'q':{},'limit':1}],'writeConcern':{'w':'majority'}"},
+    {"a majority read", "'find':'none','readConcern':{'level':'majority'}", true, true},
+    {"a snapshot read", "'find':'none','readConcern':{'level':'snapshot'}", true, true},
+    {"a linearizable read", "'find':'none','readConcern':{'level':'linearizable'}"},
+    {"a write that matches nothing", "'delete':'none','deletes':[{'q':{},'limit':1}],'writeConcern':{'w':'majority'}",
+     false, true},
 };
 enum { PROBES = sizeof probes / sizeof *probes };
 
@@ -49,7 +52,7 @@ static void set_links(struct fleet *f, const struct member_daemon *d, enum link_
 static void question(struct fleet *f, const struct member_daemon *d, mongoc_client_t *c, struct rng *rng) {
   for (int i = 0, first = rng_below(rng, PROBES); i < PROBES; i++) {
     const struct probe *p = &probes[(first + i) % PROBES];
-    if (p->is_read && scenario.rollbacks) continue;
+    if ((p->is_read && scenario.rollbacks) || (p->uses_lease && scenario.regions)) continue;
     bool answered = answers(c, p), is_unaware = claims_to_be_primary(c);
     report_count(f->report, "probe of a deposed primary", is_unaware ? OUTCOME_OK : OUTCOME_FAILED);
     if (answered && is_unaware)

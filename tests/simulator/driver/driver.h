@@ -37,6 +37,7 @@ struct scenario { // everything that the seed decides before the cluster starts
   bool risks_writes;        // the clients of rollbacks.h run beside the workload
   bool reconfigures;        // the workload changes the voters of a set
   int stranded_percent;     // of the episodes, which leave a primary without a majority while it accepts writes
+  int regions;              // 0, 2 or 3
   bool arbiter;
   int episodes;           // each has a burst of operations and one fault
   int burst_turns;        // the most operations of a burst

@@ -3,6 +3,7 @@
 // A protocol's steps are short, so a fault at a random moment rarely meets a particular operation within one of them. In
 // a sharded cluster, some episodes therefore hold a step or a request while the clients, a fault and its recovery continue.
 #include "tests/simulator/driver/injector.h"
+#include "tests/simulator/driver/regions.h"
 
 enum { FIND_MS = 1000, FIND_BURSTS = 3, BURST_MS = 150, CHANGE_MS = 3000, RETRY_MS = 1000, MAX_HELD_REQUESTS = 8 };
 
@@ -222,8 +223,11 @@ void episodes_run(struct run *run, uint64_t seed, uint32_t without) {
   int deposed_at = scenario.members > 1 ? rng_below(&e.rng, scenario.episodes) : -1;
   for (int i = 0; i < scenario.episodes && !rounds_interrupted(); i++) {
     int choice = rng_below(&e.rng, 100);
+    if (scenario.regions && (!i || rng_chance(&e.rng, 30))) regions_change_delay(e.fleet, &e.rng);
     if (i == deposed_at)
       deposed_primary_episode(e.fleet, e.injector, &e.rng);
+    else if (scenario.regions && rng_chance(&e.rng, 35))
+      injector_lose_region(e.injector);
     else if (scenario.rollbacks && rng_chance(&e.rng, scenario.stranded_percent))
       strand_primary(&e);
     else if (scenario.members > 1 && rng_chance(&e.rng, held_percent ? 15 : 5))

@@ -23,6 +23,8 @@ void injector_leave_alone(struct injector *in, const struct member_daemon *d);
 // Leaves a primary without a majority while the clients write. Afterwards, the others either return to it or elect a
 // successor without it.
 void injector_strand(struct injector *in, struct member_daemon *primary);
+// Starts a burst, and cuts off, pauses or kills all daemons of a random region at a moment within it.
+void injector_lose_region(struct injector *in);
 // Kills most of the daemon's operations with killOp.
 void injector_interrupt(struct injector *in, struct member_daemon *d);
 // Makes the member's replica set unreachable for longer than the other daemons wait for it.

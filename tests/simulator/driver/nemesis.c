@@ -23,6 +23,9 @@ enum { // the kinds that only a simulation can inject follow those of tests/chao
   FAULT_LOST_REPLIES,
   FAULT_CLOCK_JUMP,
   FAULT_KILL_OPERATIONS,
+  FAULT_CUT_REGION, // these three have episodes of their own
+  FAULT_PAUSE_REGION,
+  FAULT_KILL_REGION,
   ALL_KINDS,
 };
 
@@ -83,6 +86,9 @@ static const struct {
     [FAULT_LOST_REPLIES] = {10, SCOPE_MACHINE, "fault lost replies"},
     [FAULT_CLOCK_JUMP] = {4, SCOPE_MACHINE, "fault clock jump"},
     [FAULT_KILL_OPERATIONS] = {8, SCOPE_MACHINE, "fault killOp"},
+    [FAULT_CUT_REGION] = {0, SCOPE_NETWORK, "fault cut region"},
+    [FAULT_PAUSE_REGION] = {0, SCOPE_PROCESS, "fault pause region"},
+    [FAULT_KILL_REGION] = {0, SCOPE_PROCESS, "fault kill region"},
 };
 
 struct active {
@@ -128,7 +134,7 @@ static int weight_of(const struct fleet *f, int kind) {
 
 static void enable_kinds(struct injector *in, uint32_t without) {
   while (!in->total_weight) {
-    for (int k = 0; k < ALL_KINDS; k++) {
+    for (int k = 0; k < FAULT_CUT_REGION; k++) {
       bool excluded = k < FAULT_KINDS && without & 1U << k;
       if (excluded || !is_possible(in->fleet, k) || !rng_chance(&in->rng, PERCENT_ENABLED)) continue;
       in->total_weight += in->weights[k] = weight_of(in->fleet, k);
@@ -175,7 +181,7 @@ static struct active *find_place(struct injector *in, int kind, const struct mem
     if (a->target == target && (excludes(kind, a->kind) || excludes(a->kind, kind))) return NULL;
     if (!a->target || kinds[a->kind].scope != kinds[kind].scope) continue;
     bool overlaps = affects_set(kind) || affects_set(a->kind) ? a->target->set == target->set : a->target == target;
-    if (overlaps || kinds[kind].scope == SCOPE_NETWORK) return NULL;
+    if (overlaps || kinds[kind].scope == SCOPE_NETWORK || BSON_MAX(kind, a->kind) >= FAULT_CUT_REGION) return NULL;
   }
   return place;
 }
@@ -238,6 +244,30 @@ static void step_clock(struct injector *in, struct machine *m) {
   }
 }
 
+// An arbiter has no tag, but it stands in a region too.
+static bool share_region(const struct member_daemon *a, const struct member_daemon *b) {
+  return a->member % scenario.regions == b->member % scenario.regions;
+}
+
+static void lose_region(struct injector *in, const struct active *a) {
+  struct fleet *f = in->fleet;
+  bool loses_power = rng_chance(&in->rng, 50);
+  for (int i = 0; i < f->n; i++) {
+    struct member_daemon *d = &f->daemons[i];
+    if (a->kind == FAULT_PAUSE_REGION && share_region(d, a->target)) daemon_stop(f, d);
+    if (a->kind == FAULT_KILL_REGION && share_region(d, a->target)) (loses_power ? cut_power : daemon_kill)(f, d);
+    for (int k = 0; a->kind == FAULT_CUT_REGION && k < f->n; k++)
+      if (share_region(d, a->target) != share_region(&f->daemons[k], a->target))
+        proxies_rule(f->proxies, i, k, RULE_SILENT, 0);
+  }
+}
+
+static void restore_region(struct fleet *f, const struct active *a) {
+  if (a->kind == FAULT_CUT_REGION) return proxies_pass_all(f->proxies);
+  for (struct member_daemon *d = f->daemons; d < f->daemons + f->n; d++)
+    if (share_region(d, a->target)) (a->kind == FAULT_PAUSE_REGION ? daemon_go_on : daemon_start)(f, d);
+}
+
 static void begin_own(struct injector *in, const struct active *a) {
   struct fleet *f = in->fleet;
   struct machine *m = machine_of(a->target);
@@ -258,7 +288,8 @@ static void begin_own(struct injector *in, const struct active *a) {
   case FAULT_RESET: reset_connections(in, m); break;
   case FAULT_LOST_REPLIES: lose_replies(in); break;
   case FAULT_KILL_OPERATIONS: kill_operations(in, a->target); break;
-  default: step_clock(in, m);
+  case FAULT_CLOCK_JUMP: step_clock(in, m); break;
+  default: lose_region(in, a);
   }
   report_event(f->report, "%s: %s for %d ms", kinds[a->kind].name, m->name, a->fault.duration_ms);
   report_count(f->report, kinds[a->kind].name, OUTCOME_OK);
@@ -274,6 +305,7 @@ static void end_own(struct injector *in, const struct active *a) {
     machine_resume(m, draw_magnitude(&in->rng, MILLISECOND, 200 * MILLISECOND));
     daemon_go_on(f, a->target);
   }
+  if (a->kind >= FAULT_CUT_REGION) restore_region(f, a);
   if (a->kind == FAULT_SLOW_LINKS) proxies_pass_all(f->proxies);
   if (a->kind == FAULT_NO_INODES) m->disk_files = scenario.machine.disk_files;
   if (a->kind == FAULT_SLOW_PROCESSOR) m->step_time = scenario.machine.step_time;
@@ -483,6 +515,18 @@ void injector_random_episode(struct injector *in) {
   bool brief = rng_chance(rng, 30);
   injector_wait(in,
                 brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms / 2, 2 * election_ms));
+}
+
+void injector_lose_region(struct injector *in) {
+  struct rng *rng = &in->rng;
+  struct fleet *f = in->fleet;
+  int kind = FAULT_CUT_REGION + rng_below(rng, 3), failover_ms = scenario.failover_ms + 3 * f->plan.election_ms;
+  if (rng_chance(rng, 60)) injector_await_recovery(in);
+  (void)await_moment_in_burst(in, kind, NULL);
+  struct member_daemon *d = fleet_member(f, 1, rng_below(rng, scenario.regions));
+  (void)inject_on(in, kind, d, rng_chance(rng, 50) ? rng_between(rng, failover_ms, failover_ms + LONGEST_MS) : 0);
+  pace_burst(scenario.burst_turns / 2);
+  injector_wait(in, rng_between(rng, MOMENT_MS, failover_ms));
 }
 
 // Stops just enough members, so an arbiter or one secondary of five can stay with the primary.

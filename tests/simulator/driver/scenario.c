@@ -8,6 +8,7 @@
 #include "tests/simulator/driver/failures.h"
 #include "tests/simulator/driver/idle.h"
 #include "tests/simulator/driver/latency.h"
+#include "tests/simulator/driver/regions.h"
 #include "tests/simulator/driver/rollbacks.h"
 #include "tests/simulator/driver/storage.h"
 #include "tests/simulator/rules/histories.h"
@@ -131,6 +132,16 @@ static void draw_rollbacks(struct rng *rng, const struct workload *w) {
   if (is_aimed) scenario.episodes = rng_between(rng, 5, 10);
 }
 
+// With two regions, the first holds the majority of every set.
+static void draw_regions(const struct workload *w) {
+  struct rng rng = rng_stream(scenario.request->seed, "regions");
+  if (!w->weight || !(rng_chance(&rng, 6) || scenario.request->regions)) return;
+  scenario.regions = rng_between(&rng, 2, 3);
+  scenario.members = BSON_MAX(scenario.members, 3);
+  if (scenario.config_members) scenario.config_members = 3;
+  if (scenario.config_members) scenario.shards = w->least_shards;
+}
+
 int driver_main(const struct run_request *request) {
   struct rng rng = rng_stream(request->seed, "scenario");
   const struct workload *w = draw_workload(&rng, request);
@@ -142,6 +153,7 @@ int driver_main(const struct run_request *request) {
   scenario.failover_ms = rng_chance(&rng, 10) ? 3000 : 0;
   scenario.realistic = rng_chance(&rng, 20);
   draw_rollbacks(&rng, w);
+  draw_regions(w);
   if (w->weight && rng_chance(&rng, 15)) scenario.clock_skew = 12 * HOUR;
   scenario.delays = w->weight && scenario.members > 1 && rng_chance(&rng, 14);
   histories_watched = request->watched || w->main == failures_main;
@@ -164,10 +176,10 @@ static void print_settings(const struct fleet *f) {
   const struct machine *m = &scenario.machine;
   (void)printf("cluster: %d config servers, %d sets of %d members%s, failoverTimeMillis %d, electionTimeoutMillis %d, "
                "minBackgroundPeriodMillis %d, "
-               "%d episodes%s%s\n",
+               "%d regions, %d episodes%s%s\n",
                f->plan.config_members, f->plan.shards, f->plan.members, f->plan.arbiter ? " with an arbiter" : "",
-               scenario.failover_ms, f->plan.election_ms, scenario.background_period_ms, scenario.episodes,
-               scenario.delays ? ", delays" : "",
+               scenario.failover_ms, f->plan.election_ms, scenario.background_period_ms, scenario.regions,
+               scenario.episodes, scenario.delays ? ", delays" : "",
                scenario.rollbacks   ? ", rollbacks"
                : scenario.realistic ? ", realisticFailures"
                                     : "");
@@ -189,6 +201,7 @@ void rounds_disturb(struct run *run, uint64_t seed, int seconds, uint32_t withou
   if (scenario.delays) delays_start(run);
   episodes_run(run, seed, without);
   if (scenario.delays && !rounds_interrupted()) delays_finish();
+  if (scenario.regions && !rounds_interrupted()) regions_end_delays(&run->fleet);
   if (scenario.risks_writes && !rounds_interrupted()) rollback_clients_finish();
 }
 
@@ -226,8 +239,9 @@ int rounds_run(const struct rounds *r) {
   plan.members = scenario.members;
   plan.config_members = scenario.config_members;
   plan.arbiter = scenario.arbiter;
+  plan.regions = scenario.regions;
   w1_writes_can_be_lost = scenario.rollbacks;
-  majority_reads_can_trail = scenario.realistic || scenario.delays;
+  majority_reads_can_trail = scenario.realistic || scenario.delays || scenario.regions;
   plan.election_ms = scenario.election_ms;
   plan.tuned_percent = scenario.tuned_percent;
   mongoc_log_set_handler(NULL, NULL);

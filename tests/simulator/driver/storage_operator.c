@@ -189,6 +189,7 @@ static bool reconfigure(struct actor *a, int on, unsigned members, int preferred
     if (!(members & 1U << m)) continue;
     const char *role = m == preferred ? "'priority':2" : "'priority':1";
     if (preferred == ONLY_PRIMARY && m != on) role = "'priority':0";
+    role = TEXT(a, "%s%s", role, fleet_member_tags(f, m));
     if (m == fleet_data_members(f, 1)) role = "'arbiterOnly':true";
     list =
         actor_join(a, list, TEXT(a, "{'_id':%d,'host':'127.0.0.1:%d',%s}", m, fleet_entry(f, m)->process.port, role));

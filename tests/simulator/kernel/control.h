@@ -155,6 +155,7 @@ struct run_request {
   const char *folder;   // receives the merged log and other evidence
   const char *workload; // NULL lets the seed choose
   enum rollbacks_choice rollbacks;
+  bool regions; // the cluster has regions, whatever the seed chooses
   bool watched; // `shardlet watch` runs beside any workload
 };
 // Runs as the main thread of the first process. Returns 0 if the run has found no violation.
