@@ -1,10 +1,14 @@
 #include "deploy/cli/direct.h"
 
 #include <signal.h>
+#include <string.h>
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
+#include "common/service/regions.h"
+#include "common/service/requests/known_fields.h"
+#include "common/tools/control/target.h"
 
 enum { PING_MS = 3000, LAST_PING_MS = 15000, LOGIN_MS = 30000, CHECK_MS = 1000, POLL_MS = 50, RESTART_MS = 90000 };
 
@@ -54,23 +58,50 @@ static void explain(const struct call *c) {
                     c->control ? "daemon" : "router");
 }
 
+// A controller that kills, pauses or restarts itself cannot wait for the outcome. Returns true if the command would do that to
+// the current host as part of a region.
+static bool halts_own_region(struct operation *op, const struct call *c) {
+  const char *region = target_region(doc_str(c->command, "what", NULL));
+  if (!region || !known_fields_contain("kill pause restart", doc_str(c->command, "shardletFault", ""))) return false;
+  struct remote_command ask = {
+      .db = "admin", .body = doc_of_int32(op->arena, "_shardletFaults", 1), .timeout_ms = PING_MS};
+  const bson_t *reply;
+  struct error ignored; // The command itself reports the error.
+  return (!c->uri->user || uri_log_in(op, c->remotes, c->uri, c->host, &ignored)) &&
+         remote_call(op, c->remotes, c->host, &ask, &reply, &ignored) &&
+         !strcmp(doc_str(reply, REGION_FIELD, ""), region);
+}
+
+static void send_to_host(struct operation *op, struct call *c) {
+  op_parallel(op, 2, send_or_supervise, c);
+  if (!c->reply) explain(c);
+}
+
 // Skips the hosts of other replica sets, as a driver does.
 static void try_hosts(struct operation *op, struct call *c) {
   struct error first = {0};
+  const char *last_resort = NULL;
   for (size_t i = 0; i < c->uri->n_hosts; i++) {
     c->host = c->uri->hosts[i];
     int64_t timeout_ms = i + 1 < c->uri->n_hosts ? PING_MS : LAST_PING_MS;
     if (responds(op, c, timeout_ms, c->err) && uri_check_set(op, c->remotes, c->uri, c->host, timeout_ms, c->err)) {
-      op_parallel(op, 2, send_or_supervise, c);
-      if (!c->reply) explain(c);
+      if (halts_own_region(op, c)) {
+        last_resort = c->host;
+        continue;
+      }
+      send_to_host(op, c);
       if (c->reply || c->control || !error_is_network(c->err->code)) return;
     }
     if (i == 0 || c->err->code == ERR_InvalidReplicaSetConfig) first = *c->err;
   }
-  if (first.code == ERR_InvalidReplicaSetConfig)
+  if (last_resort) {
+    c->host = last_resort;
+    send_to_host(op, c);
+  } else if (first.code == ERR_InvalidReplicaSetConfig) {
     *c->err = first;
-  else
+  } else {
     (void)error_set(c->err, first.code, "No router or member responds. %s", first.message);
+  }
 }
 
 bool direct_call(struct operation *op, const struct uri *uri, const char *db, const bson_t *command,

@@ -191,6 +191,7 @@ static const struct launcher_command commands[] = {
 
 static const char target_help[] =
     "\nTARGET is a daemon (sh1-2, mongos), a replica set (sh1, cfg) or a role (sh1-primary, sh1-secondary).\n"
+    "It can also be a region (region:eu) if the cluster was started with --regions.\n"
     "A plain replica set has targets such as rs0, rs0-2 and rs0-primary.\n"
     "Under Docker Compose, a daemon has the name of its service (sh1a) or of its container.\n"
     "Under Kubernetes, it has the name of its pod, or the end of that name (sh1-0).\n";

@@ -26,7 +26,7 @@ const { checkPlatform } = require('./platform.cjs');
 /** @typedef {{ uri: string, port: number, data: string }} Description */
 
 const reportOptionNames = ['config', 'report', 'failOn', 'baseline', 'saveKeys'];
-const startOptionNames = ['shards', 'members', 'routers', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
+const startOptionNames = ['shards', 'members', 'routers', 'regions', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
   'unsharded', 'strict', 'chaos', 'seed', 'reject', 'record', 'chunkSize', 'failoverTime', 'realistic', 'rollbacks', 'oplogSize', 'maxConns',
   'replSet', 'storageEngine', 'advertise', 'auth', ...reportOptionNames];
 

@@ -162,6 +162,8 @@ export interface Member extends MemberConditions {
   set: string;
   /** The address, as "host:port". */
   host: string;
+  /** Its region, if it has one. */
+  region?: string;
   /** Its address in the configuration of its replica set, if you have changed that with `rs.reconfig()`. */
   configuredHost?: string;
   /** The process id, or 0 if the daemon is not running. */
@@ -181,6 +183,8 @@ export interface ObservedMember extends MemberConditions {
   /** For a config server, the name of its replica set, which `sets` uses. */
   replicaSet?: string;
   host: string;
+  /** Its region, if it has one. */
+  region?: string;
   state: ObservedState;
   /** The term of a primary. */
   term?: number;
@@ -309,6 +313,8 @@ export interface Outcome {
   leads?: string;
   /** The duration of a failover, as in `ElectionEvent`. Otherwise the time until the result was known, if the command waited for it. */
   afterMs?: number;
+  /** For a command on a region, the outcome of each affected replica set. It replaces `leads`, and is missing if the command did not wait. */
+  sets?: { set: string; leads?: string; afterMs: number; text: string }[];
   /** Set by `restart` if a replica set had no primary during the restart. */
   warnings?: string[];
   /** Set by `restart` without a launcher if the daemon that replies is about to restart. The command line waits for it. */
@@ -409,7 +415,7 @@ export interface ClusterEvent {
   event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary'
     | 'delay' | 'lag' | 'held' | 'released' | 'adding' | 'added' | 'draining' | 'removed'
     | 'partitioned' | 'reconnected' | 'stepped down' | 'stopping' | 'stopped' | 'stalled' | 'restart failed' | 'starting';
-  /** The name of the daemon. */
+  /** The name of the daemon. A command on a region has one event, with a name such as "region:eu" and an empty `set`. */
   name: string;
   set: string;
   text: string;

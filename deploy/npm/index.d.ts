@@ -40,6 +40,8 @@ export interface Options extends ReportFileOptions {
   members?: number;
   /** The number of routers, from 1 to 16. The default is 1. */
   routers?: number;
+  /** The regions to which the members of each replica set and the routers are dealt in turn. The primaries start in the first one. */
+  regions?: string[] | string;
   /** The chunk size in megabytes, from 1 to 1024. The default is 128. */
   chunkSize?: number;
   /** The time in which a replica set replaces a failed primary, in milliseconds or as a text from "1s" to "10m". MongoDB needs about "10s". */
@@ -120,8 +122,8 @@ export interface DelayOptions extends FaultOptions {
 /**
  * A sharded cluster whose daemons run on this machine. Several clusters can run at the same time.
  *
- * A `target` is a daemon ("sh1-2", "mongos"), a replica set ("sh1", "cfg") or a role ("sh1-primary", "sh1-secondary"). A method that
- * takes a target resolves when it is known which member is primary afterwards.
+ * A `target` is a daemon ("sh1-2", "mongos"), a replica set ("sh1", "cfg"), a role ("sh1-primary", "sh1-secondary") or a
+ * region ("region:eu"). A method that takes a target resolves when it is known which member is primary afterwards.
  */
 export class Cluster extends EventEmitter {
   /** Starts a cluster. It stops when this process exits, if `stop()` was not called before. */
@@ -156,7 +158,7 @@ export class Cluster extends EventEmitter {
   cut(target: string, options?: CutOptions): Promise<Outcome>;
   /** Reconnects the target, or all disconnected daemons. */
   join(target?: string, options?: LinkOptions): Promise<Outcome>;
-  /** Makes the primary of a replica set hand over to a secondary. */
+  /** Makes the primary of a replica set hand over to a secondary, or moves all primaries out of a region. */
   stepDown(set: string): Promise<Outcome>;
   /** Restarts the target or the whole cluster cleanly, one daemon at a time. */
   restart(target?: string): Promise<Outcome>;

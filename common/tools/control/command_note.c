@@ -8,6 +8,7 @@
 #include "common/service/faults/client_cut_state.h"
 #include "common/service/requests/known_fields.h"
 #include "common/tools/control/election.h"
+#include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 #include "common/tools/control/user_commands.h"
 
@@ -70,11 +71,20 @@ static void add_daemons(struct bson_array *to, const struct daemon_list *daemons
   }
 }
 
+static void add_outside(struct bson_array *to, const struct roster *r, const char *region) {
+  struct daemon_list outside = {};
+  for (size_t i = 0; i < r->all.n; i++)
+    if (!r->all.items[i]->external && !daemon_is_in_region(r->all.items[i], region))
+      daemon_list_add(r->arena, &outside, r->all.items[i]);
+  add_daemons(to, &outside);
+}
+
 // The command itself reports an unknown target.
 static struct daemon_list select_targets(const struct roster *r, const char *name, const char *what) {
   struct daemon_list found = {}, primary = {};
   if (!strcmp(name, "hold") || !target_select(r, what, &found, &(struct error){})) return (struct daemon_list){};
   if (strcmp(name, "step-down") != 0) return found;
+  if (target_region(what)) return step_down_targets(r, &found);
   struct roster_daemon *d = election_primary(r, found.items[0]->set);
   if (d) daemon_list_add(r->arena, &primary, d);
   return primary;
@@ -93,6 +103,8 @@ struct command_note command_note_begin(struct arena *a, const char *name, const 
     else if (target_select(r, peer, &found, &(struct error){}))
       add_daemons(&far, &found);
   }
+  const char *region = target_region(doc_str(request, "what", nullptr));
+  if (region && !strcmp(name, "cut") && !doc_has(request, "from")) add_outside(&far, r, region);
   bson_t *fields =
       ARENA_BCON(a, "id", BCON_UTF8(arena_printf(a, "%016" PRIx64, random_u64())), "words",
                  BCON_UTF8(words_of(a, name, request)), "do", BCON_UTF8(name), "targets", BCON_ARRAY(near.bson));

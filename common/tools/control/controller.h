@@ -27,7 +27,8 @@ struct controller {
   // Notes that the set of `d` was disturbed. If `outcome` is not NULL, waits for it.
   void (*settle)(struct operation *op, const struct controller *c, const struct roster_daemon *d,
                  struct disturbance change, struct election *outcome);
-  // Reports an event, and may be NULL. `d` is NULL if the event concerns no single daemon.
+  // Reports an event, and may be NULL. `d` is NULL if the event concerns no single daemon, and it has no `source` if it
+  // stands for a region.
   void (*announce)(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text);
   // Returns a new roster, or NULL. Only the launcher has this hook, and its `ctx` outlives the controller.
   struct roster *(*look)(struct operation *op, void *ctx);

@@ -7,6 +7,8 @@
 #include "common/tools/control/broadcast.h"
 #include "common/tools/control/fault_options.h"
 #include "common/tools/control/late_repair.h"
+#include "common/tools/control/list_text.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 #include "common/service/faults/client_cut_state.h"
@@ -17,8 +19,17 @@ struct change {
   struct daemon_list changed;   // the targets that the request has changed
   struct daemon_list disturbed; // one member of each set that may now have another primary
   int64_t begun_us;
-  int64_t for_ms; // the time after which the cuts end, or 0
+  int64_t for_ms;     // the time after which the cuts end, or 0
+  const char *region; // if it is set, one statement about this region replaces those about each daemon
+  const char *event;  // the last event that was withheld for that statement
 };
+
+static void announce(struct change *x, const char *event, const struct roster_daemon *d, const char *text) {
+  if (x->region)
+    x->event = event;
+  else
+    controller_announce(x->controller, event, d, text);
+}
 
 // Returns true if repeating an existing cut changes its timer. `peer` is NULL for an isolation.
 static bool changes_timer(const struct change *x, const struct roster_daemon *d, const struct roster_daemon *peer) {
@@ -31,15 +42,22 @@ static void note_disturbed(struct arena *a, struct change *x, struct roster_daem
   daemon_list_add(a, &x->disturbed, d);
 }
 
-// Waits for the disturbed sets if the request asks for that, and appends the reply with the outcome of the last one.
+// Waits for the disturbed sets if the request asks for that, and appends the reply with the outcome of the last one, or
+// of each one for a region.
 static bool finish(struct operation *op, const struct change *x, const bson_t *request, const char *text,
                    bson_t *reply) {
   const struct controller *c = x->controller;
   struct election outcome = {0};
   struct disturbance change = {.since_us = x->begun_us, .for_ms = x->for_ms};
-  for (size_t i = 0; i < x->disturbed.n; i++)
-    c->settle(op, c, x->disturbed.items[i], change, doc_bool(request, "wait", false) ? &outcome : NULL);
+  bool waits = doc_bool(request, "wait", false);
   daemon_list_append(op->arena, &x->changed, "names", reply);
+  if (x->region) {
+    if (x->event) region_announce(c, x->event, x->region, text);
+    struct set_outcomes all = set_outcomes_settle(op, c, &x->disturbed, change, waits);
+    set_outcomes_append(op->arena, &all, text, reply);
+    return true;
+  }
+  for (size_t i = 0; i < x->disturbed.n; i++) c->settle(op, c, x->disturbed.items[i], change, waits ? &outcome : NULL);
   election_append(op->arena, &outcome, text, reply);
   return true;
 }
@@ -66,7 +84,7 @@ static const char *clients_text(struct arena *a, const struct daemon_list *daemo
 }
 
 // Sends a client cut or its repair to the daemons. Sets *result even if it fails.
-[[nodiscard]] static bool send_client_cut(struct operation *op, const struct change *x, const struct daemon_list *to,
+[[nodiscard]] static bool send_client_cut(struct operation *op, struct change *x, const struct daemon_list *to,
                                           const char *from, const bson_t *request, bool cut,
                                           struct broadcast_result *result, struct error *err) {
   bson_t *command = ARENA_BCON(op->arena, "_shardletCutClients", BCON_UTF8(from), "cut", BCON_BOOL(cut), "close",
@@ -74,8 +92,7 @@ static const char *clients_text(struct arena *a, const struct daemon_list *daemo
   bool ok = broadcast_fault(op, to, command, !cut, result, err);
   for (size_t i = 0; i < result->done.n; i++) {
     struct daemon_list one = {&result->done.items[i], 1};
-    controller_announce(x->controller, cut ? "partitioned" : "reconnected", one.items[0],
-                        clients_text(op->arena, &one, from, request, cut));
+    announce(x, cut ? "partitioned" : "reconnected", one.items[0], clients_text(op->arena, &one, from, request, cut));
   }
   return ok;
 }
@@ -88,7 +105,9 @@ static const char *join_lines(struct arena *a, const char *first, const char *se
 
 // Returns a remark if a client cut names members that applications normally reach through a router, and otherwise NULL.
 static const char *router_remark(const struct roster *r, const struct daemon_list *targets) {
-  if (targets->items[0]->is_router || !roster_set(r, ROUTER_SET).n) return NULL;
+  for (size_t i = 0; i < targets->n; i++)
+    if (targets->items[i]->is_router) return NULL;
+  if (!roster_set(r, ROUTER_SET).n) return NULL;
   return "This affects only direct connections. To cut off the clients of the routers, use the target mongos.";
 }
 
@@ -137,7 +156,7 @@ static const char *router_remark(const struct roster *r, const struct daemon_lis
   if (!changed.n) return true;
   *line = arena_printf(a, cut ? "%s is cut from %s" : "%s can reach %s again", d->name, daemon_list_text(a, &changed));
   *line = arena_printf(a, "%s%s", *line, fault_time_phrase(a, x->for_ms));
-  controller_announce(c, cut ? "partitioned" : "reconnected", d, *line);
+  announce(x, cut ? "partitioned" : "reconnected", d, *line);
   return true;
 }
 
@@ -161,6 +180,54 @@ static const char *with_remaining_cuts(const struct roster *r, const char *text)
   return true;
 }
 
+// Returns a target as it appears inside a sentence. A role is replaced by its daemon, which may lose that role.
+static const char *target_text(const struct roster *r, const char *what) {
+  struct daemon_list found;
+  if (target_region(what)) return arena_printf(r->arena, "region %s", target_region(what));
+  return target_set_of_role(r->arena, what) && target_select(r, what, &found, &(struct error){}) ? found.items[0]->name
+                                                                                                 : what;
+}
+
+static const char *peers_text(const struct roster *r, const bson_t *request) {
+  struct bson_array names = {.bson = arena_bson(r->arena)};
+  const char *from;
+  for (struct array_reader peers = array_at(request, "from"); array_next_str(&peers, &from);)
+    if (!client_cut_application(from)) bson_array_add_str(&names, target_text(r, from));
+  return names.n ? list_text(r->arena, names.bson) : "the other daemons";
+}
+
+// Changes the links of a request that names a region on either side, and describes them in one sentence.
+[[nodiscard]] static bool change_region_links(struct operation *op, struct change *x, const struct daemon_list *near,
+                                              const struct daemon_list *far, const bson_t *request, bool cut,
+                                              const char **text, struct error *err) {
+  struct arena *a = op->arena;
+  const struct roster *r = x->controller->roster;
+  const char *what = doc_str(request, "what", ""), *region = target_region(what), *peers = peers_text(r, request),
+             *line;
+  const char *name = region ? arena_printf(a, "Region %s", region) : target_text(r, what);
+  struct daemon_list outside = {};
+  for (size_t i = 0; i < far->n; i++) {
+    struct roster_daemon *d = far->items[i];
+    bool is_gone = cut && d->retired && !d->responds && !d->silent;
+    if (!is_gone && !(region && daemon_is_in_region(d, region))) daemon_list_add(a, &outside, d);
+  }
+  if (region && !outside.n)
+    return error_set(err, ERR_BadValue, "%s contains %s, and the links inside a region stay as they are.", name,
+                     doc_has(request, "from") ? peers : "all daemons");
+  // This is the result if nothing changes, unless a link is skipped with another error.
+  (void)error_set(err, ERR_BadValue, "%s is %s cut from %s.", name, cut ? "already" : "not", peers);
+  for (size_t i = 0; i < near->n; i++) {
+    struct roster_daemon *d = near->items[i];
+    if (cut && d->retired && !d->responds && !d->silent) continue;
+    if (!change_links(op, x, d, &outside, cut, &line, err)) return false;
+    if (line) daemon_list_add(a, &x->changed, d);
+  }
+  if (!x->changed.n) return true;
+  *text = cut ? arena_printf(a, "%s is cut from %s%s", name, peers, fault_time_phrase(a, x->for_ms))
+              : with_remaining_cuts(r, arena_printf(a, "%s can reach %s again", name, peers));
+  return true;
+}
+
 // Changes the links to all daemons that `from` lists. Sets *text to a description if a link has changed.
 [[nodiscard]] static bool change_peers(struct operation *op, struct change *x, const struct daemon_list *near,
                                        const bson_t *request, bool cut, const char **text, struct error *err) {
@@ -174,9 +241,12 @@ static const char *with_remaining_cuts(const struct roster *r, const char *text)
       return error_set(err, ERR_BadValue, "Two targets are required, as in 'shardlet %s %s'.", cut ? "cut" : "join",
                        roster_set(r, ROUTER_SET).n ? "mongos --from cfg" : "TARGET --from TARGET");
     if (!select_peers(r, from, &far, err)) return false;
+    if (!x->region) x->region = target_region(from);
     // This is the result if nothing changes, unless a link is skipped with another error.
     (void)error_set(err, ERR_BadValue, "%s is %s cut from %s.", what, cut ? "already" : "not", from);
   }
+  if (x->region && !doc_has(request, "from") && !target_select(r, NULL, &far, err)) return false;
+  if (x->region && far.n) return change_region_links(op, x, near, &far, request, cut, text, err);
   if (near->n == 1 && far.n == 1 && near->items[0] == far.items[0])
     return error_set(err, ERR_BadValue, "Both targets are %s. Specify two different daemons.", near->items[0]->name);
   for (size_t i = 0; i < near->n; i++) {
@@ -189,7 +259,7 @@ static const char *with_remaining_cuts(const struct roster *r, const char *text)
   return true;
 }
 
-// Runs a request that has `from`. If nothing changes, its two steps leave the reason in `err`.
+// Runs a request that has `from`, or that cuts a region. If nothing changes, its two steps leave the reason in `err`.
 [[nodiscard]] static bool change_partition(struct operation *op, struct change *x, const bson_t *request, bool cut,
                                            bson_t *reply, struct error *err) {
   const char *what = doc_str(request, "what", NULL), *text = NULL;
@@ -208,7 +278,7 @@ static const char *with_remaining_cuts(const struct roster *r, const char *text)
   if (!x->controller->isolate(op, d, isolated, x->for_ms, err)) return false;
   const char *effect =
       isolated ? "is cut off the network. It keeps running, but cannot communicate" : "is on the network again";
-  controller_announce(x->controller, isolated ? "cut" : "joined", d, arena_printf(op->arena, "%s %s", d->name, effect));
+  announce(x, isolated ? "cut" : "joined", d, arena_printf(op->arena, "%s %s", d->name, effect));
   if (!d->retired) note_disturbed(op->arena, x, d);
   return true;
 }
@@ -219,7 +289,8 @@ bool request_cut(struct operation *op, const struct controller *c, const bson_t 
   struct change x = {.controller = c, .begun_us = clock_mono_us(), .for_ms = doc_i64(request, "for", 0)};
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
-  if (doc_has(request, "from")) return change_partition(op, &x, request, true, reply, err);
+  x.region = target_region(what);
+  if (doc_has(request, "from") || x.region) return change_partition(op, &x, request, true, reply, err);
   if (!what) return target_fail_missing(c->roster, "cut", err);
   if (!target_select(c->roster, what, &asked, err)) return false;
   // This is the result if nothing changes, unless a daemon is skipped with another error.
@@ -286,11 +357,18 @@ static void sort_by_cuts(const struct roster *r, struct daemon_list *list) {
     if (line && daemon_votes(d)) note_disturbed(a, x, d); // the reply names the set's primary in any case
     any_link |= line != NULL;
   }
+  const char *names = x->region ? arena_printf(a, "region %s", x->region) : daemon_list_text(a, &x->changed);
   if (any_link)
-    *text = with_remaining_cuts(r, arena_printf(a, "The links of %s are repaired", daemon_list_text(a, &x->changed)));
+    *text = with_remaining_cuts(r, arena_printf(a, "The links of %s are repaired", names));
   else
     *text = x->changed.n ? arena_printf(a, "%s on the network again", subject(a, &x->changed)) : NULL;
   return true;
+}
+
+static bool has_isolated(const struct roster *r) {
+  for (size_t i = 0; i < r->all.n; i++)
+    if (r->all.items[i]->isolated) return true;
+  return false;
 }
 
 bool request_join(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
@@ -301,7 +379,9 @@ bool request_join(struct operation *op, const struct controller *c, const bson_t
   struct daemon_list asked;
   struct broadcast_result clients;
   struct error ignored; // a daemon that is down or allows no faults has no client cuts
+  x.region = target_region(what);
   if (doc_has(request, "from")) return change_partition(op, &x, request, false, reply, err);
+  if (!what && !has_isolated(c->roster)) x.region = region_of_cuts(c->roster);
   if (!target_select(c->roster, what, &asked, err)) return false;
   sort_by_cuts(c->roster, &asked);
   if (!join_daemons(op, &x, &asked, &text, err)) return false;
@@ -311,6 +391,7 @@ bool request_join(struct operation *op, const struct controller *c, const bson_t
   bson_t *join = doc_of_str(a, "_shardletNetwork", "join");
   if (!c->keeps_cuts) text = join_lines(a, repair_later(op, &asked, join), text);
   if (!text) text = clients.later;
+  if (!text && x.region) return error_set(err, ERR_BadValue, "Region %s is not cut off.", x.region);
   if (!text && what) return fail_not_cut(a, &asked, err);
   return finish(op, &x, request, text ? text : "There was nothing to do.", reply);
 }

@@ -111,12 +111,15 @@ struct election election_describe(struct operation *op, const struct roster *r, 
   } else if (!d) {
     const struct claim *outage = claims_derive_outage(a, e, members.items[0]->is_config ? CONFIG_SET : set);
     result.text = outage ? claim_text(a, outage) : "No primary has been confirmed yet.";
+    enum set_condition condition = health_judge(r, set).condition;
+    if (condition == SET_NO_MAJORITY || condition == SET_PARTITIONED) result.result = ELECTION_NO_MAJORITY;
   } else {
     bool remains = former_term && former_term == d->member.term;
     const struct claim *elected = remains ? NULL : find_election(op, r, e, d);
     bool is_new = elected && (former_term || (double)elected->when.latest_ms >= history_time_ms(since_us));
     result.text =
         is_new ? claim_text(a, elected) : arena_printf(a, "%s is %sthe primary.", d->name, remains ? "still " : "");
+    result.result = is_new ? ELECTION_NEW : remains ? ELECTION_UNCHANGED : ELECTION_SOME_PRIMARY;
     if (is_new) result.after_ms = doc_i64(elected->values, "afterMs", result.after_ms);
   }
   return result;

@@ -6,10 +6,14 @@
 
 #include "common/tools/control/roster.h"
 
+// The routers always have ELECTION_OTHER.
+enum election_result { ELECTION_OTHER, ELECTION_NEW, ELECTION_UNCHANGED, ELECTION_SOME_PRIMARY, ELECTION_NO_MAJORITY };
+
 struct election {
   const char *text;    // a sentence; NULL if the outcome is unknown
   const char *primary; // its name, or NULL
   int64_t after_ms;    // the duration of the failover if the winner has recorded it, and otherwise that of the wait
+  enum election_result result;
 };
 
 // A fault or a repair that can change the primary of a set.

@@ -9,6 +9,7 @@
 #include "common/tools/control/broadcast.h"
 #include "common/tools/control/discovery.h"
 #include "common/tools/control/fault_options.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 
@@ -48,6 +49,40 @@ static void share_timer(struct operation *op, const struct roster *r, const stru
   bson_t *command =
       ARENA_BCON(op->arena, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms), "of", BCON_UTF8(d->id));
   if (witness) (void)daemon_call(op, witness, command, CALL_MS, NULL, &(struct error){0});
+}
+
+struct halts {
+  const struct controller *controller;
+  const struct daemon_list *targets;
+  const char *fault;
+  int64_t for_ms;
+  struct error *errors; // for each target
+};
+
+static void halt_target(struct operation *op, size_t i, void *ctx) {
+  const struct halts *x = ctx;
+  const struct controller *c = x->controller;
+  if (halt(op, c, x->targets->items[i], x->fault, x->for_ms, &x->errors[i]))
+    share_timer(op, c->roster, x->targets, x->targets->items[i], c->client->coll, x->for_ms);
+}
+
+// Halts the targets at once, so that none of them takes over from another.
+[[nodiscard]] static bool halt_all(struct operation *op, const struct controller *c, const struct daemon_list *targets,
+                                   const char *fault, int64_t for_ms, struct error *err) {
+  struct halts x = {c, targets, fault, for_ms, arena_zalloc(op->arena, targets->n * sizeof *x.errors)};
+  struct daemon_list halted = {};
+  op_parallel(op, targets->n, halt_target, &x);
+  for (size_t i = 0; i < targets->n; i++) {
+    if (x.errors[i].code)
+      (void)error_set(err, x.errors[i].code, "%s", x.errors[i].message);
+    else
+      daemon_list_add(op->arena, &halted, targets->items[i]);
+  }
+  return halted.n == targets->n || fault_fail_partly(op->arena, &halted, err);
+}
+
+static const char *subject(struct arena *a, const char *region, const struct daemon_list *daemons) {
+  return region ? region_count_text(a, region, daemons->n, "daemon") : daemon_list_text(a, daemons);
 }
 
 // --- restart ---
@@ -97,28 +132,36 @@ static struct daemon_list restart_order(struct arena *a, const struct daemon_lis
   return order;
 }
 
-[[nodiscard]] static bool restart_all(struct operation *op, const struct controller *c,
+[[nodiscard]] static bool restart_all(struct operation *op, const struct controller *c, const char *region,
                                       const struct daemon_list *targets, bson_t *reply, struct error *err) {
   struct arena *a = op->arena;
   struct daemon_list order = restart_order(a, targets);
   struct election outcome = {};
+  struct set_outcomes outcomes = {};
   int64_t begun_ms = clock_mono_ms();
-  for (size_t i = 0; i < order.n; i++)
+  for (size_t i = 0; i < order.n; i++) {
+    if (region) outcome = (struct election){};
     if (!restart(op, c, order.items[i], &outcome, err))
       return i > 0 && error_prefix(err, "The restart ended after %zu of %zu daemons", i, order.n);
+    if (outcome.primary) outcome.result = ELECTION_SOME_PRIMARY; // It may have changed twice.
+    if (region) set_outcomes_put(a, &outcomes, order.items[i]->set, outcome);
+  }
   const struct roster_daemon *last = order.items[order.n - 1];
   bool includes_self = is_this_process(last);
   struct daemon_list finished = {order.items, order.n - includes_self};
   int64_t ms = clock_mono_ms() - begun_ms;
   const char *text = !finished.n ? ""
-                                 : arena_printf(a, "%s %s in %.1f s%s", daemon_list_text(a, &finished),
+                                 : arena_printf(a, "%s %s in %.1f s%s", subject(a, region, &finished),
                                                 finished.n == 1 ? "was restarted" : "were restarted one at a time",
                                                 (double)ms / 1000, includes_self ? "\n" : "");
-  if (includes_self) text = arena_printf(a, "%sThe restart of %s has begun.", text, last->name);
+  if (includes_self)
+    text = arena_printf(a, "%sThe restart of %s has begun%s", text, last->name, region && finished.n ? "" : ".");
   if (includes_self) BSON_APPEND_BOOL(reply, "restarting", true);
-  if (outcome.primary && !strcmp(order.items[0]->set, last->set)) BSON_APPEND_UTF8(reply, "leads", outcome.primary);
+  if (!region && outcome.primary && !strcmp(order.items[0]->set, last->set))
+    BSON_APPEND_UTF8(reply, "leads", outcome.primary);
   daemon_list_append(a, &order, "names", reply);
-  BCON_APPEND(reply, "afterMs", BCON_INT64(ms), "text", BCON_UTF8(text));
+  BSON_APPEND_INT64(reply, "afterMs", ms);
+  set_outcomes_append(a, &outcomes, text, reply);
   return true;
 }
 
@@ -149,24 +192,24 @@ bool request_halt(struct operation *op, const struct controller *c, const bson_t
   bool restarts = !strcmp(c->client->coll, "restart"), pauses = !strcmp(c->client->coll, "pause");
   bool is_clean = doc_bool(request, "clean", false), waits = doc_bool(request, "wait", false);
   struct daemon_list targets = {};
-  struct election outcome = {};
   if (!select_targets(c, doc_str(request, "what", NULL), restarts, &targets, err)) return false;
-  if (restarts) return restart_all(op, c, &targets, reply, err);
+  const char *region = target_region(doc_str(request, "what", NULL));
+  if (restarts) return restart_all(op, c, region, &targets, reply, err);
   struct disturbance fault = {clock_mono_us(), doc_i64(request, "for", 0), !pauses};
-  for (size_t i = 0; i < targets.n; i++) {
-    if (!halt(op, c, targets.items[i], pauses ? "pause" : is_clean ? "stop" : "kill", fault.for_ms, err))
-      return fault_fail_partly(a, &(struct daemon_list){targets.items, i}, err);
-    share_timer(op, c->roster, &targets, targets.items[i], c->client->coll, fault.for_ms);
+  if (!halt_all(op, c, &targets, pauses ? "pause" : is_clean ? "stop" : "kill", fault.for_ms, err)) return false;
+  for (size_t i = 0; i < targets.n; i++)
     waits &= !is_this_process(targets.items[i]); // Its fault begins only after the reply.
-  }
-  if (waits) c->settle(op, c, targets.items[0], fault, &outcome);
+  struct set_outcomes outcomes = set_outcomes_settle(op, c, &targets, fault, waits);
   bool one = targets.n == 1;
   const char *effect = pauses     ? (one ? "is paused" : "are paused")
                        : is_clean ? (one ? "is shutting down" : "are shutting down")
                                   : (one ? "was killed" : "were killed");
   daemon_list_append(a, &targets, "names", reply);
-  election_append(a, &outcome,
-                  arena_printf(a, "%s %s%s", daemon_list_text(a, &targets), effect, fault_time_phrase(a, fault.for_ms)),
-                  reply);
+  const char *text =
+      arena_printf(a, "%s %s%s", subject(a, region, &targets), effect, fault_time_phrase(a, fault.for_ms));
+  if (region)
+    set_outcomes_append(a, &outcomes, text, reply);
+  else
+    election_append(a, &outcomes.items[0].election, text, reply);
   return true;
 }

@@ -8,6 +8,7 @@
 #include "common/service/faults/link_delays.h"
 #include "common/tools/control/fault_options.h"
 #include "common/tools/control/link_delay_spread.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/target.h"
 #include "common/tools/control/user_commands.h"
 
@@ -135,6 +136,14 @@ static bool request_ends_rule(struct arena *a, const struct roster *r, const bso
          (sides_agree(a, side_of(a, rule, "near"), near, true) || sides_agree(a, side_of(a, rule, "far"), near, true));
 }
 
+static void announce(const struct controller *c, const bson_t *request, const char *text) {
+  const char *region = target_region(doc_str(request, "what", nullptr));
+  if (region)
+    region_announce(c, "delay", region, text);
+  else
+    controller_announce(c, "delay", nullptr, text);
+}
+
 static bool knows_of_delays(const struct roster *r) {
   for (size_t i = 0; i < r->all.n; i++)
     if (doc_has(r->all.items[i]->faults, "linkDelays")) return true;
@@ -158,7 +167,7 @@ bool link_delays_end(struct operation *op, const struct controller *c, const bso
     const char *rest = slower_text(a, reach_of(a, c->roster, DOC_WITHOUT(a, &rule, "ms")));
     add_line(a, text, arena_printf(a, "The delay of the links %s has ended%s", links_text(a, &rule), rest));
   }
-  controller_announce(c, "delay", nullptr, *text);
+  announce(c, request, *text);
   return true;
 }
 
@@ -246,7 +255,7 @@ static const char *effect_text(struct arena *a, const struct roster *r, const bs
                           slower_text(a, reach_of(a, c->roster, *rule))));
   if (repairs) return true;
   *text = effect_text(a, c->roster, request, rules);
-  controller_announce(c, "delay", nullptr, *text);
+  announce(c, request, *text);
   return true;
 }
 

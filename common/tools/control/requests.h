@@ -14,6 +14,8 @@ fault_request *fault_request_find(const char *name);
 // Makes a primary hand over to a secondary, and waits for the successor.
 [[nodiscard]] bool step_down_primary(struct operation *op, const struct controller *c,
                                      const struct roster_daemon *primary, struct election *outcome, struct error *err);
+// Returns those daemons of a region that are the primaries of their sets. Does not yield.
+struct daemon_list step_down_targets(const struct roster *r, const struct daemon_list *asked);
 // Returns true if the set has a secondary.
 bool step_down_has_successor(const struct roster *r, const char *set);
 

@@ -3,6 +3,7 @@
 #include "common/tools/control/broadcast.h"
 #include "common/tools/control/fault_options.h"
 #include "common/tools/control/link_delay_request.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 
@@ -68,7 +69,36 @@ bool request_delay(struct operation *op, const struct controller *c, const bson_
   return slow_down(op, c, false, request, reply, err);
 }
 
+[[nodiscard]] static bool lag_region(struct operation *op, const struct controller *c, const bson_t *request,
+                                     bson_t *reply, struct error *err) {
+  struct arena *a = op->arena;
+  const char *what = doc_str(request, "what", ""), *region = target_region(what);
+  int64_t ms = doc_i64(request, "duration", 0), for_ms = doc_i64(request, "for", 0);
+  struct daemon_list asked, members = {};
+  struct broadcast_result result;
+  if (!target_select(c->roster, what, &asked, err)) return false;
+  for (size_t i = 0; i < asked.n; i++)
+    if (!asked.items[i]->is_router && roster_set(c->roster, asked.items[i]->set).n > 1)
+      daemon_list_add(a, &members, asked.items[i]);
+  if (!members.n) return error_set(err, ERR_BadValue, "Region %s has no member that can be a secondary.", region);
+  bson_t *command = ARENA_BCON(a, "_shardletLag", BCON_INT64(ms), "forMs", BCON_INT64(for_ms));
+  if (!broadcast_fault(op, &members, command, !ms, &result, err)) return false;
+  bool one = result.done.n == 1, dormant = false;
+  for (size_t i = 0; i < result.done.n; i++) dormant |= !daemon_is(result.done.items[i], DAEMON_SECONDARY);
+  const char *text = region_count_text(a, region, result.done.n, "member");
+  if (ms)
+    text = arena_printf(a, "%s %s a lag of %lld ms%s%s", text, one ? "has" : "have", (long long)ms,
+                        fault_time_phrase(a, for_ms), dormant ? ". That takes effect only on a secondary" : "");
+  else
+    text = arena_printf(a, "%s no longer %s", text, one ? "lags" : "lag");
+  if (result.done.n) region_announce(c, "lag", region, text);
+  if (result.later) text = result.done.n ? arena_printf(a, "%s\n%s", text, result.later) : result.later;
+  daemon_list_append(a, &result.done, "names", reply);
+  return BSON_APPEND_UTF8(reply, "text", arena_printf(a, "%s%s", text, result.missed));
+}
+
 bool request_lag(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                  struct error *err) {
+  if (target_region(doc_str(request, "what", NULL))) return lag_region(op, c, request, reply, err);
   return slow_down(op, c, true, request, reply, err);
 }

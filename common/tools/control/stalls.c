@@ -2,6 +2,8 @@
 #include "common/bson/doc.h"
 #include "common/tools/control/broadcast.h"
 #include "common/tools/control/fault_options.h"
+#include "common/tools/control/list_text.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 
@@ -15,6 +17,21 @@ static struct daemon_list data_members(struct arena *a, const struct daemon_list
 
 static const bson_t *stall_command(struct arena *a, bool stalls, int64_t for_ms) {
   return ARENA_BCON(a, "_shardletStallWrites", BCON_BOOL(stalls), "forMs", BCON_INT64(for_ms));
+}
+
+static const char *region_text(struct arena *a, const char *region, const struct daemon_list *stalled, int64_t for_ms) {
+  struct daemon_list primaries = {};
+  for (size_t i = 0; i < stalled->n; i++)
+    if (daemon_is(stalled->items[i], DAEMON_PRIMARY)) daemon_list_add(a, &primaries, stalled->items[i]);
+  const char *effect =
+      !primaries.n
+          ? "That takes effect on a member that becomes primary"
+          : arena_printf(a,
+                         primaries.n == 1 ? "The primary %s answers heartbeats and reads, but completes no write"
+                                          : "The primaries %s answer heartbeats and reads, but complete no write",
+                         names_text(a, &primaries));
+  return arena_printf(a, "%s %s stalled%s. %s", region_count_text(a, region, stalled->n, "member"),
+                      stalled->n == 1 ? "is" : "are", fault_time_phrase(a, for_ms), effect);
 }
 
 bool request_stall(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
@@ -31,7 +48,12 @@ bool request_stall(struct operation *op, const struct controller *c, const bson_
   if (!members.n)
     return error_set(err, ERR_BadValue, "%s stores no data, so it cannot stall. Specify a primary.", what);
   if (!broadcast_fault(op, &members, stall_command(a, true, for_ms), false, &result, err)) return false;
-  for (size_t i = 0; i < result.done.n; i++) {
+  const char *region = target_region(what);
+  if (region) {
+    buf_printf(&lines, "%s", region_text(a, region, &result.done, for_ms));
+    region_announce(c, "stalled", region, buf_str(&lines));
+  }
+  for (size_t i = 0; !region && i < result.done.n; i++) {
     const struct roster_daemon *d = result.done.items[i];
     const char *effect = daemon_is(d, DAEMON_PRIMARY) ? "It answers heartbeats and reads, but completes no write"
                                                       : "That takes effect if it becomes primary";

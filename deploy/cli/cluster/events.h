@@ -12,5 +12,7 @@
 // `what` is one of the events of ClusterEvent in deploy/npm/formats.d.ts.
 void event_say(struct fleet *f, const char *what, const struct member *about, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+// Reports an event about a whole region. Its name is "region:NAME", and its set is empty.
+void event_say_of_region(struct fleet *f, const char *what, const char *region, const char *text);
 
 #endif

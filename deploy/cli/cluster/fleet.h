@@ -33,7 +33,9 @@ struct member {
   bool silent;               // of an external member: it did not reply to the last probe
   bson_t *recorded;          // its last row in process_records.c, or NULL
   int64_t expected_us;       // see process_records_expect(); 0 after the change
-  pid_t probed_pid;          // of the last process that replied to a probe
+  const char *muted_events;  // the events, separated by spaces, that one event about its region replaces, or NULL
+  const char *killed_with, *paused_with; // the region whose command has set the timer of that fault, or NULL
+  pid_t probed_pid;                      // of the last process that replied to a probe
 
   struct cluster_id cluster; // in its reply to the last probe
 };

@@ -5,8 +5,10 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/net/server/cut.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/service/faults/fault_timers.h"
+#include "common/tools/control/target.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/leaders.h"
@@ -30,15 +32,49 @@ static void end_isolation(struct operation *op, struct fault_key key) {
   return true;
 }
 
+static void repair_link(struct member *m, struct member *peer) {
+  fault_timer_cancel((struct fault_key){"cut", peer->name, m});
+  fault_timer_cancel((struct fault_key){"cut", m->name, peer});
+  members_set_cut(m, peer, false);
+  if (m->set == peer->set && !is_router(m)) set_unsettle(m->set->fleet, m->set, clock_mono_us());
+}
+
+// The link whose timer has just expired. The timers of one command expire within moments of each other.
+static const struct member *expired_ends[2];
+
+static bool cut_is_due(const struct roster_daemon *a, const struct roster_daemon *b) {
+  enum { DUE_MS = 50 };
+  if (!members_are_cut(a->source, b->source)) return false;
+  if (a->source == expired_ends[0] && b->source == expired_ends[1]) return true;
+  int64_t left_ms = fault_timer_remaining((struct fault_key){"cut", b->name, a->source});
+  return left_ms && left_ms <= DUE_MS;
+}
+
+// Ends all cuts that are due with one event, if they are those of a region. Returns false otherwise.
+static bool end_region_cut(struct arena *a, const struct member *m, const struct member *peer) {
+  struct fleet *f = m->set->fleet;
+  struct roster *r = fleet_roster(a, f, NULL);
+  expired_ends[0] = m;
+  expired_ends[1] = peer;
+  r->is_cut = cut_is_due;
+  const char *region = region_of_cuts(r);
+  if (!region) return false;
+  for (size_t i = 0; i < r->all.n; i++) {
+    struct daemon_list peers = roster_cut_from(r, r->all.items[i]);
+    for (size_t k = 0; k < peers.n; k++) repair_link(r->all.items[i]->source, peers.items[k]->source);
+  }
+  event_say_of_region(f, "reconnected", region, arena_printf(a, "The timed cut of region %s has ended", region));
+  return true;
+}
+
 static void end_link_cut(struct operation *op, struct fault_key key) {
-  const struct member *m = key.owner;
+  struct member *m = key.owner;
   struct fleet *f = m->set->fleet;
   struct member *peer = f->members;
   while (strcmp(peer->name, key.from) != 0) peer++;
-  fault_timer_cancel((struct fault_key){"cut", m->name, peer});
-  members_set_cut(m, peer, false);
+  if (end_region_cut(op->arena, m, peer)) return;
+  repair_link(m, peer);
   event_say(f, "reconnected", m, "%s can reach %s again", m->name, peer->name);
-  if (m->set == peer->set) set_unsettle(f, m->set, clock_mono_us());
 }
 
 // Both ends get a timer, so that the status of each shows it.
@@ -65,7 +101,10 @@ static void settle(struct operation *op, const struct controller *c, const struc
 }
 
 static void announce(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text) {
-  event_say(c->ctx, event, d ? d->source : fleet_entry(c->ctx), "%s", text);
+  if (d && !d->source)
+    event_say_of_region(c->ctx, event, target_region(d->name), text);
+  else
+    event_say(c->ctx, event, d ? d->source : fleet_entry(c->ctx), "%s", text);
 }
 
 static void follow_hold(struct operation *op, void *fleet) {

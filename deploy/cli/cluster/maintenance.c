@@ -6,7 +6,9 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/control/health.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
+#include "common/tools/control/target.h"
 #include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/cut_links.h"
@@ -38,6 +40,7 @@ static bool has_cursors(struct operation *op, const struct member *m) {
   const struct roster_daemon *primary = election_primary(c.roster, m->set->name);
   struct election outcome;
   if (!primary || primary->source != m || !step_down_has_successor(c.roster, m->set->name)) return true;
+  if (m->muted_events) c.announce = NULL;
   if (!step_down_primary(op, &c, primary, &outcome, err) && !error_is_not_primary(err->code)) return false;
   int64_t until = loop_now_ms(op->loop) + CURSORS_MS;
   do {
@@ -167,15 +170,34 @@ bool maintenance_check_restart(struct operation *op, struct fleet *f, const bson
   return true;
 }
 
-[[nodiscard]] static bool restart_all(struct operation *op, struct fleet *f, const struct targets *order,
-                                      struct error *err) {
+[[nodiscard]] static bool restart_all(struct operation *op, struct fleet *f, const char *region,
+                                      const struct targets *order, struct error *err) {
   for (size_t i = 0; i < order->n; i++) {
     bool ok = true;
     for (size_t k = 0; ok && k < order->n; k++) ok = check_undisturbed(order->members[k], err);
-    if (ok && restart_member(op, f, order->members[i], err)) continue;
+    if (ok && region && !i)
+      event_say_of_region(f, "stopping", region,
+                          arena_printf(op->arena, "Region %s is restarting, one daemon at a time", region));
+    if (ok) {
+      order->members[i]->muted_events = region ? "stopping stopped revived" : NULL;
+      ok = restart_member(op, f, order->members[i], err);
+      order->members[i]->muted_events = NULL;
+    }
+    if (ok) continue;
     if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
     return i > 0 && error_prefix(err, "The restart ended after %zu of %zu daemons", i, order->n);
   }
+  return true;
+}
+
+static bool append_primaries(struct arena *a, const struct targets *restarted, const char *text, bson_t *reply) {
+  struct set_outcomes outcomes = {};
+  for (struct member **m = restarted->members; m < restarted->members + restarted->n; m++) {
+    struct election outcome = (*m)->set->outcome;
+    if (outcome.primary) outcome.result = ELECTION_SOME_PRIMARY; // It may have changed twice.
+    if (!is_router(*m)) set_outcomes_put(a, &outcomes, (*m)->set->name, outcome);
+  }
+  set_outcomes_append(a, &outcomes, text, reply);
   return true;
 }
 
@@ -190,13 +212,19 @@ bool maintenance_restart(struct operation *op, struct fleet *f, const bson_t *re
   f->restarting = true;
   bool ok = plan_restart(op, f, what, &order, err);
   if (ok) append_warnings(op, f, what, &order, reply);
-  ok = ok && restart_all(op, f, &order, err);
+  ok = ok && restart_all(op, f, target_region(what), &order, err);
   f->restarting = false;
   if (!ok) return false;
   int64_t ms = loop_now_ms(op->loop) - begun_ms;
-  const char *names = what ? targets_text(a, &order) : text_count(a, (int64_t)order.n, "daemon");
+  const char *region = target_region(what);
+  const char *names = region ? region_count_text(a, region, order.n, "daemon")
+                      : what ? targets_text(a, &order)
+                             : text_count(a, (int64_t)order.n, "daemon");
   const char *text = arena_printf(a, "%s %s in %.1f s", names,
                                   order.n == 1 ? "was restarted" : "were restarted one at a time", (double)ms / 1000);
+  BSON_APPEND_INT64(reply, "afterMs", ms);
+  targets_append(&order, reply);
+  if (region) return append_primaries(a, &order, text, reply);
   const struct member *primary = what && !is_router(order.members[0]) ? order.members[0]->set->leader : NULL;
   if (primary) {
     text = arena_printf(a, "%s; %s is the primary", text, primary->name);
@@ -205,8 +233,6 @@ bool maintenance_restart(struct operation *op, struct fleet *f, const bson_t *re
   struct error cause;
   if (what && !primary && !check_set_now(op, order.members[0]->set, &cause))
     text = arena_printf(a, "%s; %s", text, cause.message);
-  BSON_APPEND_INT64(reply, "afterMs", ms);
-  targets_append(&order, reply);
   BSON_APPEND_UTF8(reply, "text", text);
   return true;
 }

@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/tools/control/fault_options.h"
 #include "common/tools/control/launcher_client.h"
+#include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 #include "common/service/faults/fault_timers.h"
@@ -122,14 +123,50 @@ static void begin_stop(struct member *m, bson_t *reply) {
   return true;
 }
 
-static void end_halt(struct operation *op, struct fault_key key) {
-  struct member *m = key.owner;
+// The daemons whose fault ends together.
+struct expiry {
+  struct targets due;
+  const char *region; // NULL for a single daemon
+  bool was_killed;
+  size_t repaired;
+};
+
+static void end_member_halt(struct operation *op, size_t i, void *ctx) {
+  struct expiry *x = ctx;
+  struct member *m = x->due.members[i];
   struct error ignored; // a failed start is reported as an event
   process_faults_await(op);
-  if (!strcmp(key.fault, "kill")) await_exit(op, m);
-  if (m->set->fleet->stopping) return;
-  if (!strcmp(key.fault, "pause") && member_paused(m)) (void)resume(m, &ignored);
-  if (!strcmp(key.fault, "kill") && !m->pid) (void)revive(op, m, &ignored);
+  if (x->was_killed) await_exit(op, m);
+  if (m->set->fleet->stopping || (x->was_killed ? m->pid != 0 : !member_paused(m))) return;
+  m->muted_events = x->region ? "revived continued" : NULL;
+  bool ok = x->was_killed ? revive(op, m, &ignored) : resume(m, &ignored);
+  x->repaired += ok;
+  m->muted_events = NULL;
+}
+
+// The daemons of one command share the pointer to the region's name, so the first of their timers ends the fault for all.
+static void end_halt(struct operation *op, struct fault_key key) {
+  struct member *first = key.owner;
+  struct fleet *f = first->set->fleet;
+  struct expiry x = {.due.members = arena_alloc(op->arena, f->n * sizeof *x.due.members),
+                     .was_killed = !strcmp(key.fault, "kill")};
+  x.region = x.was_killed ? first->killed_with : first->paused_with;
+  for (struct member *m = f->members; m < f->members + f->n; m++) {
+    struct fault_key own = {key.fault, .owner = m};
+    bool is_due =
+        x.region && x.region == (x.was_killed ? m->killed_with : m->paused_with) && fault_timer_remaining(own);
+    if (m != first && !is_due) continue;
+    fault_timer_cancel(own);
+    x.due.members[x.due.n++] = m;
+  }
+  op_parallel(op, x.due.n, end_member_halt, &x);
+  if (!x.region || !x.repaired) return;
+  const char *effect = x.was_killed      ? (x.repaired == 1 ? "runs again" : "run again")
+                       : x.repaired == 1 ? "has resumed"
+                                         : "have resumed";
+  event_say_of_region(
+      f, x.was_killed ? "revived" : "continued", x.region,
+      arena_printf(op->arena, "%s %s", region_count_text(op->arena, x.region, x.repaired, "daemon"), effect));
 }
 
 // --- requests ---
@@ -139,6 +176,7 @@ struct action {
   struct fleet *fleet;
   const bson_t *request;
   const char *what;
+  const char *region; // if `what` is a region, its name in the fleet's arena
   struct targets asked, done;
   struct member *forwarder; // NULL unless one of `asked` has forwarded the request and is not paused
   bson_t *reply;
@@ -160,28 +198,48 @@ static struct daemon_list asked_daemons(const struct roster *r, const struct act
 }
 
 static const char *describe_done(struct arena *a, const struct action *x, const char *one, const char *several) {
-  return arena_printf(a, "%s %s", targets_text(a, &x->done), x->done.n == 1 ? one : several);
+  const char *subject = x->region ? region_count_text(a, x->region, x->done.n, "daemon") : targets_text(a, &x->done);
+  return arena_printf(a, "%s %s", subject, x->done.n == 1 ? one : several);
+}
+
+// If the target is a region, one event about it replaces these events about its daemons.
+static void mute(const struct action *x, struct member *m, const char *events) {
+  m->muted_events = x->region ? events : NULL;
+}
+
+static void announce_region(const struct action *x, const char *event, const char *text) {
+  if (x->region && x->done.n) event_say_of_region(x->fleet, event, x->region, text);
 }
 
 [[nodiscard]] static bool check_any_done(struct arena *a, const struct action *x, const char *otherwise,
                                          struct error *err) {
-  return x->done.n || !x->what || error_set(err, ERR_BadValue, "%s %s", targets_text(a, &x->asked), otherwise);
+  const char *subject = x->region ? arena_printf(a, "Region %s", x->region) : targets_text(a, &x->asked);
+  return x->done.n || !x->what || error_set(err, ERR_BadValue, "%s %s", subject, otherwise);
 }
 
 // Waits for the elections if the request asks for that, and appends the reply.
 static bool finish(struct operation *op, const struct action *x, const char *text) {
   bool waits = x->done.n && doc_bool(x->request, "wait", false) && !doc_has(x->reply, OWN_SIGNAL_FIELD);
   struct election outcome = {0};
-  for (size_t i = 0; waits && i < x->done.n; i++) outcome = set_await_outcome(op, x->done.members[i]->set, x->fault);
+  struct set_outcomes outcomes = {};
+  for (size_t i = 0; waits && i < x->done.n; i++) {
+    outcome = set_await_outcome(op, x->done.members[i]->set, x->fault);
+    set_outcomes_put(op->arena, &outcomes, x->done.members[i]->set->name, outcome);
+  }
   targets_append(&x->done, x->reply);
-  election_append(op->arena, &outcome, text, x->reply);
+  if (x->region)
+    set_outcomes_append(op->arena, &outcomes, text, x->reply);
+  else
+    election_append(op->arena, &outcome, text, x->reply);
   return true;
 }
 
 // Fails if a client would lose the last daemon to which it could send the repair.
 [[nodiscard]] static bool check_repairable(const struct action *x, struct error *err) {
   struct fleet *f = x->fleet;
-  if (!doc_has(x->request, FORWARDER_FIELD) || x->asked.members[0]->set != f->entry) return true;
+  bool affects_entry = false;
+  for (size_t i = 0; i < x->asked.n; i++) affects_entry |= x->asked.members[i]->set == f->entry;
+  if (!doc_has(x->request, FORWARDER_FIELD) || !affects_entry) return true;
   for (struct member *m = NULL; (m = fleet_next(f, m, f->entry));)
     if (member_reachable(m) && !is_leaving(m) && !contains(&x->asked, m)) return true;
   return error_set(err, ERR_BadValue,
@@ -200,6 +258,19 @@ static bool finish(struct operation *op, const struct action *x, const char *tex
   pending_signals++;
   (void)operation_start(op->loop, "halt", halt_forwarder, m);
   return true;
+}
+
+struct signals {
+  struct action *action;
+  int signal;
+  struct error err; // its code is 0 unless a signal has failed
+};
+
+static void signal_target(struct operation *op, size_t i, void *ctx) {
+  struct signals *s = ctx;
+  struct member *m = s->action->done.members[i];
+  struct error err;
+  if (m->pid && !apply_signal(op, s->action, m, s->signal, &err)) s->err = err;
 }
 
 // Waits for the shutdowns that a signal has begun, and describes its effect. The forwarder must reply before it stops.
@@ -236,17 +307,30 @@ static const char *complete_halt(struct operation *op, const struct action *x, i
     if (!m->pid && !changes_timer) continue;
     m->kill_requested |= kills;
     fault_timer_set(op->loop, key, for_ms, end_halt);
-    if (m->pid && !apply_signal(op, x, m, signal, err)) return false;
+    *(kills ? &m->killed_with : &m->paused_with) = x->region;
+    mute(x, m, signal == SIGTERM ? "stopping stopped" : kills ? "killed" : "paused");
     x->done.members[x->done.n++] = m;
   }
-  const char *text = complete_halt(op, x, signal);
-  return check_any_done(a, x, "is not running", err) &&
-         finish(op, x, arena_printf(a, "%s%s", text, fault_time_phrase(a, for_ms)));
+  if (!check_any_done(a, x, "is not running", err)) return false;
+  const char *time = fault_time_phrase(a, for_ms);
+  // All targets get the signal at once, so that none of them takes over from another.
+  struct signals s = {x, signal};
+  op_parallel(op, x->done.n, signal_target, &s);
+  if (s.err.code) return error_set(err, s.err.code, "%s", s.err.message);
+  const char *begun =
+      signal == SIGTERM ? describe_done(a, x, "is shutting down", "are shutting down") : complete_halt(op, x, signal);
+  announce_region(x,
+                  signal == SIGTERM ? "stopping"
+                  : kills           ? "killed"
+                                    : "paused",
+                  arena_printf(a, "%s%s", begun, time));
+  return finish(op, x, arena_printf(a, "%s%s", complete_halt(op, x, signal), time));
 }
 
 // Returns a description, or NULL if no target was stalled.
 static const char *end_stalls(struct operation *op, struct action *x) {
   struct controller c = fleet_controller_of(x->fleet, fleet_roster(op->arena, x->fleet, NULL));
+  if (x->region) c.announce = NULL;
   struct daemon_list asked = asked_daemons(c.roster, x);
   struct daemon_list ended = stalls_end(op, &c, &asked);
   for (size_t i = 0; i < ended.n; i++) {
@@ -263,12 +347,17 @@ static const char *end_stalls(struct operation *op, struct action *x) {
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
     if (!member_paused(m)) continue;
-    if (!resume(m, err)) return false;
+    mute(x, m, "continued");
+    bool ok = resume(m, err);
+    mute(x, m, NULL);
+    if (!ok) return false;
     x->done.members[x->done.n++] = m;
   }
   const char *text = x->done.n ? describe_done(a, x, "has resumed", "have resumed") : NULL;
   const char *stalls = end_stalls(op, x);
   if (stalls) text = text ? arena_printf(a, "%s\n%s", stalls, text) : stalls;
+  if (x->region) text = describe_done(a, x, "has resumed", "have resumed");
+  announce_region(x, "continued", text);
   return check_any_done(a, x, "is not paused or stalled", err) &&
          finish(op, x, text ? text : "There was nothing to do.");
 }
@@ -296,10 +385,15 @@ static const char *quiescing_text(struct operation *op, const struct action *x) 
     if (m->pid || (!x->what && m->set->removed)) continue;
     // Waiting routers start by themselves, so they must not fail a command that has revived their config servers.
     if (!x->what && x->done.n && x->fleet->routers_wait && is_router(m)) continue;
-    if (!revive(op, m, err)) return false;
+    mute(x, m, "revived");
+    bool ok = revive(op, m, err);
+    mute(x, m, NULL);
+    if (!ok) return false;
     text = arena_printf(op->arena, "%s%s%s runs again (pid %ld)", text, *text ? "\n" : "", m->name, (long)m->pid);
     x->done.members[x->done.n++] = m;
   }
+  if (x->region) text = describe_done(op->arena, x, "runs again", "run again");
+  announce_region(x, "revived", text);
   const char *quiescing = x->done.n ? NULL : quiescing_text(op, x);
   if (quiescing) return x->what ? error_set(err, ERR_BadValue, "%s", quiescing) : finish(op, x, quiescing);
   return check_any_done(op->arena, x, "is already running", err) &&
@@ -336,7 +430,9 @@ static void restart_detached(struct operation *op, void *arg) {
   *d = (struct detached_restart){x->forwarder, bson_copy(x->request), {bson_copy(x->note.fields), x->note.begun_us}};
   x->note.fields = nullptr; // The restart ends its own copy.
   (void)operation_start(op->loop, "restart", restart_detached, d);
-  const char *text = arena_printf(op->arena, "The restart of %s has begun.", targets_text(op->arena, &x->asked));
+  const char *text =
+      arena_printf(op->arena, "The restart of %s has begun.",
+                   x->region ? arena_printf(op->arena, "region %s", x->region) : targets_text(op->arena, &x->asked));
   targets_append(&x->asked, x->reply);
   BSON_APPEND_UTF8(x->reply, "text", text);
   return true;
@@ -361,6 +457,7 @@ bool process_fault_run(struct operation *op, struct fleet *f, const bson_t *requ
   const char *name = doc_str(request, "do", "");
   struct action x = {.fleet = f, .request = request, .what = doc_str(request, "what", NULL), .reply = reply};
   if (!targets_find(op, f, x.what, &x.asked, err)) return false;
+  if (target_region(x.what)) x.region = arena_strdup(f->arena, target_region(x.what));
   x.done.members = arena_alloc(op->arena, x.asked.n * sizeof *x.done.members);
   process_faults_await(op); // another request may have run during the search for a role
   for (size_t i = 0; i < x.asked.n; i++) {

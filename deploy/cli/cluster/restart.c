@@ -102,6 +102,7 @@ bool member_revive(struct operation *op, struct fleet *f, struct member *m, stru
   m->failed = false;
   event_say(f, "revived", m, "%s runs again (pid %ld)%s", m->name, (long)m->pid,
             blocked ? ", but it waits for a config server" : "");
+  m->muted_events = NULL;
   return true;
 }
 
