@@ -185,23 +185,23 @@ static bool retries_read(const struct call_joiner *j, const struct open_call *c,
          (c->call.attempts == 1 || retries_again(j, c, a));
 }
 
-// A driver adds the label to a network error itself, unless it has met that error in a commit.
-static bool may_retry_transaction(const struct open_call *c, const struct call_attempt *a) {
+// A driver adds the label to a network error itself, unless it has met that error in a commit. If only the abort has arrived, the
+// transaction's error is unknown.
+static bool has_transient_error(const struct open_call *c) {
   const struct call_attempt *last = &c->last;
-  if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || !(last->flags & ATTEMPT_IN_TRANSACTION)) return false;
-  if (last->kind == ATTEMPT_ABORT) return false; // Only the abort has arrived, so the transaction's error is unknown.
-  bool is_transient = last->flags & ATTEMPT_TRANSIENT || (last->kind != ATTEMPT_COMMIT && met_network_error(last) &&
-                                                          (c->is_aborted || !is_barely_seen(last)));
-  // If the run has begun during the transaction, its first command is unknown.
-  return is_transient && (repeats_command(c, a) || !(c->first.flags & ATTEMPT_STARTS_TRANSACTION));
+  if (!(last->flags & ATTEMPT_IN_TRANSACTION) || last->kind == ATTEMPT_ABORT) return false;
+  return last->flags & ATTEMPT_TRANSIENT ||
+         (last->kind != ATTEMPT_COMMIT && met_network_error(last) && (c->is_aborted || !is_barely_seen(last)));
 }
 
-// In two cases, the driver may have given up instead. If a number is missing, no daemon has seen one of the transactions. If the
-// daemon was lost, the Node.js driver can omit the label, so only a prompt transaction is certain to be a retry.
+// In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
+// if the daemon was lost, the Node.js driver can omit the label, so only a prompt transaction is certain to be a retry.
 static bool retries_transaction(struct open_call *c, const struct call_attempt *a) {
-  if (!may_retry_transaction(c, a)) return false;
-  c->has_unknown_end = a->txn_number > c->last.txn_number + 1 ||
-                       (c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US);
+  if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
+  bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
+  // If the run has begun during the transaction, its first command is unknown.
+  if (is_next && !repeats_command(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
+  c->has_unknown_end = !is_next || (c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US);
   return !c->has_unknown_end;
 }
 

@@ -143,6 +143,7 @@ static void test_a_transaction_is_one_call_with_its_retries(void **state) {
   EXPECT("calls=2,own=1,ms=1020", first, AT(10, 20, WRITE, STATEMENT | ATTEMPT_OWN_ERROR, .code = ERR_DuplicateKey),
          abort, again, commit);
   EXPECT("calls=1,ms=1020", first, abort);
+  EXPECT("calls=2,ms=1020", first, transient, abort, AT(5000, 5010, ABORT, STATEMENT, .txn_number = 1));
   EXPECT("calls=2,ms=1020", first, transient, abort, AT(5000, 5010, READ, FIRST, .txn_number = 2),
          AT(5990, 6000, COMMIT, STATEMENT, .txn_number = 2));
   EXPECT("calls=2,ms=1000", AT(0, 10, ABORT, STATEMENT | ATTEMPT_TRANSIENT, .code = ERR_NoSuchTransaction), again,
