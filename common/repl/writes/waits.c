@@ -105,10 +105,12 @@ bool repl_confirm(struct operation *op, struct repl *r, struct error *err) {
   return confirm(op, r, true, err);
 }
 
-// A router's write without the shard key must find every earlier attempt, so none of its steps accepts the lease.
+// A router passes `$client` on with each client's request. Its write without the shard key must find every earlier attempt,
+// so no step of that write accepts the lease.
 static bool accepts_lease(const struct request *request, const struct repl *r) {
-  return distance_has_lease(r) && request->conn && (!client_is_daemon(request) || client_has_mark(request)) &&
-         !doc_has(request->body, FOR_WRITE_FIELD) && !doc_has(request->body, "attempt");
+  const bson_t *body = request->body;
+  return distance_has_lease(r) && request->conn && (!client_is_daemon(request) || doc_has(body, "$client")) &&
+         !doc_has(body, FOR_WRITE_FIELD) && !doc_has(body, "attempt");
 }
 
 bool repl_confirm_unchanged(const struct request *request, struct repl *r, struct error *err) {
