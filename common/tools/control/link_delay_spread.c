@@ -164,6 +164,10 @@ void link_delays_keep(struct loop *l, roster_finder *look, void *ctx) {
   schedule(l, "look", LOOK_MS, run_look);
 }
 
+void link_delays_compare_soon(struct loop *l) {
+  if (own_version()) fault_timer_set(l, (struct fault_key){"comparisons", .owner = &keeper}, 1, run_comparisons);
+}
+
 // --- a daemon's side ---
 
 static struct discovery_seeds seeds; // owns `config` and `shards`

@@ -22,6 +22,9 @@ void link_delays_set_rules(struct operation *op, const bson_t *rules);
 // Repeats that in the background until no delay is left, unless this process does so already. `ctx` must live as long as
 // the loop. Does not yield.
 void link_delays_keep(struct loop *l, roster_finder *look, void *ctx);
+// Begins a comparison even if no delay is left, unless there has never been one. The launcher calls it when a daemon has
+// started, because the delays that the daemon has inherited may have been repaired meanwhile. Does not yield.
+void link_delays_compare_soon(struct loop *l);
 
 // Runs _shardletDelayLinks, which is a daemon's side of a comparison. May yield.
 [[nodiscard]] bool link_delays_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply,

@@ -1,6 +1,7 @@
 #include "deploy/cli/cluster/restart.h"
 
 #include "common/base/clock.h"
+#include "common/tools/control/link_delay_spread.h"
 #include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
@@ -100,6 +101,7 @@ bool member_revive(struct operation *op, struct fleet *f, struct member *m, stru
                      f->settings.shown, m->name);
   }
   m->failed = false;
+  link_delays_compare_soon(f->loop);
   event_say(f, "revived", m, "%s runs again (pid %ld)%s", m->name, (long)m->pid,
             blocked ? ", but it waits for a config server" : "");
   m->muted_events = NULL;
