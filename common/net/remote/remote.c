@@ -219,9 +219,10 @@ static struct pool *pool_of(struct map *pools, const char *host) {
   return p;
 }
 
-// Extends a limit by the time that a delayed link adds to a new connection.
-static int64_t after_connecting(int64_t until_ms, const char *host) {
-  return until_ms == INT64_MAX ? until_ms : until_ms + CONNECTION_TRIPS * tolerated_delay_ms(link_delay_ms(host));
+// Extends a limit by the time that a delayed link adds to a new connection. No delay affects a control connection.
+static int64_t after_connecting(const struct remotes *r, int64_t until_ms, const char *host) {
+  if (until_ms == INT64_MAX || r == r->loop->control) return until_ms;
+  return until_ms + CONNECTION_TRIPS * tolerated_delay_ms(link_delay_ms(host));
 }
 
 // Returns a connection for the exclusive use of one call. Sets *fresh if it was opened for this call.
@@ -232,7 +233,7 @@ static int64_t after_connecting(int64_t until_ms, const char *host) {
   struct channel *c = pool_take_idle(p);
   if (c) return c;
   *fresh = true;
-  c = connect_new(op, r, p, host, after_connecting(until_ms, host), patient, err);
+  c = connect_new(op, r, p, host, after_connecting(r, until_ms, host), patient, err);
   if (c && r->closed) {
     channel_close(c);
     (void)error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
@@ -286,7 +287,7 @@ static int64_t timeout_end_ms(struct operation *op, const struct remote_command 
     scope->condition = "a reply from {on}";
     if (fresh && scope->call) traced_call_hear(scope->call, NULL);
     c->patient = patient;
-    if (fresh) until_ms = after_connecting(until_ms, host);
+    if (fresh) until_ms = after_connecting(r, until_ms, host);
     if (patient) until_ms = timeout_end_ms(op, cmd); // The handshake may have waited for a frozen host.
     bool ok = check_cluster(op, r, c, cmd, until_ms, err) &&
               exchange_traced(op, r, c, cmd, scope->call, until_ms, sent, reply, err);
