@@ -112,10 +112,11 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
                                                 void *statement, const bson_t **answer, struct error *err) {
   b->statement = i;
   b->is_last = i + 1 == total;
-  if (b->for_client) write_changes(b->w)->position = (uint32_t)session_statement_id(&b->ids, i);
   if (op_yield_due(b->op) && !batch_pause(b, err)) return OUTCOME_ABORT;
   for (int rechecks = 0;;) {
     if ((*answer = batch_find_answer(b))) return OUTCOME_ANSWERED;
+    // Each attempt sets the position, because batch_restart() replaces the write.
+    if (b->for_client) write_changes(b->w)->position = (uint32_t)session_statement_id(&b->ids, i);
     arena_reset(b->scratch);
     *err = (struct error){0};
     b->acted = false;
