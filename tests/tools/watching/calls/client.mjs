@@ -36,14 +36,14 @@ async function repeat(state, calls) {
     const [kind, call] = calls[i % calls.length], start = Date.now();
     state.sent = [];
     const error = await call(state).then(() => undefined, failure => failure.code === 11000 ? 'own' : failure.codeName ?? failure.name);
-    log.push({ app: state.app, kind, start, end: Date.now(), error, attempts: attemptsOf(state.sent), ms: state.sent.length && state.endedAt - state.sentAt });
+    log.push({ app: state.app, kind, start, end: Date.now(), clock: beat(), error, attempts: attemptsOf(state.sent), ms: state.sent.length && state.endedAt - state.sentAt });
   }
 }
 
 // Each event is a call, and so is an opening or a resumption that brings none. An empty getMore has only a duration.
 async function follow({ app, client }, writersEnd) {
   let start = Date.now(), attempts = 0, isClosing = false, sentAt;
-  const note = fields => log.push({ app, kind: 'events', start: attempts ? start : Date.now(), end: Date.now(), attempts: attempts + 1, ...fields });
+  const note = fields => log.push({ app, kind: 'events', start: attempts ? start : Date.now(), end: Date.now(), clock: beat(), attempts: attempts + 1, ...fields });
   client.on('commandStarted', () => { sentAt = Date.now(); });
   client.on('commandFailed', ({ commandName }) => { if (commandName !== 'killCursors' && !attempts++) start = sentAt; });
   client.on('commandSucceeded', ({ commandName, reply }) => {

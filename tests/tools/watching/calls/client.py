@@ -9,13 +9,35 @@ import pymongo
 from pymongo import monitoring
 from pymongo.errors import DuplicateKeyError, PyMongoError
 
-PAUSE_S, BEAT_S = 0.15, 0.02
+PAUSE_S, BEAT_MS = 0.15, 20
 log = []
 closing = threading.Event()
 
 
 def now():
     return int(time.time() * 1000)
+
+
+class Clock:
+    """Stops while the process stands still, which no daemon sees."""
+
+    lock, beat_at, standstill_ms, lost_ms = threading.Lock(), 0, 0, 0
+
+    def beat(self):
+        with self.lock:
+            late_ms = max(0, now() - self.beat_at - 2 * BEAT_MS) if self.beat_at else 0
+            self.standstill_ms = max(self.standstill_ms, late_ms)
+            self.lost_ms += late_ms
+            self.beat_at = now()
+            return self.beat_at - self.lost_ms
+
+    def run(self):
+        while True:
+            self.beat()
+            time.sleep(BEAT_MS / 1000)
+
+
+clock = Clock()
 
 
 class Application(monitoring.CommandListener):
@@ -29,13 +51,13 @@ class Application(monitoring.CommandListener):
     def started(self, event):
         self.sent.append("start" if "startTransaction" in event.command else event.command_name)
         if len(self.sent) == 1:
-            self.sent_at = now()
+            self.sent_at = clock.beat()
 
     def succeeded(self, event):
-        self.ended_at = now()
+        self.ended_at = clock.beat()
 
     def failed(self, event):
-        self.ended_at = now()
+        self.ended_at = clock.beat()
 
     def attempts(self):
         if "start" not in self.sent:
@@ -51,7 +73,7 @@ class Application(monitoring.CommandListener):
                 call(self)
             except PyMongoError as error:
                 entry["error"] = "own" if isinstance(error, DuplicateKeyError) else type(error).__name__
-            log.append({**entry, "end": now(), "attempts": self.attempts(), "ms": self.ended_at - self.sent_at if self.sent else 0})
+            log.append({**entry, "end": now(), "clock": clock.beat(), "attempts": self.attempts(), "ms": self.ended_at - self.sent_at if self.sent else 0})
             i += 1
             time.sleep(PAUSE_S)
 
@@ -63,7 +85,7 @@ class Stream(Application):
 
     def note(self, **fields):
         start = self.start if self.failures else self.sent_at
-        log.append({"app": self.app, "kind": "events", "start": start, "end": now(), "attempts": self.failures + 1, **fields})
+        log.append({"app": self.app, "kind": "events", "start": start, "end": now(), "clock": clock.beat(), "attempts": self.failures + 1, **fields})
         self.failures = 0
 
     def started(self, event):
@@ -122,19 +144,17 @@ with pymongo.MongoClient(sys.argv[1]) as setup:
     for application in applications:
         setup.shop[application.app].insert_one({"_id": 1})
 
+threading.Thread(target=clock.run, daemon=True).start()
 print("ready", flush=True)
 while not os.path.exists("begun"):
     time.sleep(0.05)
 writers = [threading.Thread(target=application.run) for application in applications]
 for thread in [follower, *writers]:
     thread.start()
-standstill_ms = 0
-while any(thread.is_alive() for thread in writers):
-    before = now()
-    time.sleep(BEAT_S)
-    standstill_ms = max(standstill_ms, now() - before - int(BEAT_S * 1000))
+for thread in writers:
+    thread.join()
 time.sleep(1)
 closing.set()
 follower.join()
 with open("python.json", "w", encoding="utf-8") as file:
-    json.dump([{**call, "standstillMs": standstill_ms} for call in log], file)
+    json.dump([{**call, "standstillMs": clock.standstill_ms} for call in log], file)

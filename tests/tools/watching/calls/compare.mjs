@@ -1,6 +1,6 @@
-// Compares a game day's report with the logs of its clients. An entry of a log is {app, kind, start, end, attempts, error?, ms?,
-// standstillMs}. `ms` runs from its first command to the end of its last one, so it omits the first search for a server, as the
-// report does. `standstillMs` is the longest time in which its process did not run.
+// Compares a game day's report with the logs of its clients. An entry of a log is {app, kind, start, end, attempts, error?, clock,
+// ms?, standstillMs}. `clock` is its end on a clock that stops while the client does not run, and `standstillMs` is the longest such
+// stop. `ms` runs on that clock from its first command to the end of its last one. Like the report, it omits the first search for a server.
 const TICK_MS = 100; // the resolution of the report
 const NOTICE_MS = 2000; // a driver notices a repair this much later than the report
 const ERROR_MS = 500; // of a duration, in addition to the client's standstill
@@ -48,7 +48,7 @@ export function* disagreements(report, log) {
     yield* compareCounts(app, total, seen, possible, errorMs);
     for (const kind of ['reads', 'writes', 'events'].filter(one => calls.some(call => call.kind === one))) {
       const observed = calls.filter(call => !report.gaps.some(gap => overlaps(call, gap, 0))), reported = total.silentMs[kind] ?? 0;
-      const least = longestSilence(calls, kind), most = longestSilence(observed, kind, [report.start, report.start + report.ms]);
+      const least = longestSilence(calls.map(call => ({ ...call, end: call.clock })), kind), most = longestSilence(observed, kind, [report.start, report.start + report.ms]);
       if (reported < least - errorMs || reported > most + errorMs) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${least} to ${most}.`;
     }
     for (const row of report.incidents) {
