@@ -18,6 +18,7 @@ import { PAGES } from './compose/pages.mjs';
 import { checkPassword } from './compose/password.mjs';
 import { checkOut, clone, cluster, run } from './compose/project.mjs';
 import { followPage } from './compose/reader.mjs';
+import { checkRegions } from './compose/regions.mjs';
 import { checkService } from './compose/service.mjs';
 import { checkSetView } from './compose/set-view.mjs';
 
@@ -41,7 +42,7 @@ async function checkTestcontainers() {
 const CHECKS = {
   service: () => checkService(0), 'service-2': () => checkService(1), tutorial: () => followPage(PAGES.tutorial), experiments: checkExperiments,
   testcontainers: checkTestcontainers, 'game-day': checkGameDays, password: checkPassword, examples: checkExamples,
-  readme: () => followPage(PAGES.readme), manual: checkManual, view: checkSetView,
+  readme: () => followPage(PAGES.readme), regions: checkRegions, manual: checkManual, view: checkSetView,
 };
 const parts = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(CHECKS), commit = checkOut();
 
