@@ -6,9 +6,11 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { MongoClient } from 'mongodb';
 import { bin, root } from '../../support/environment.mjs';
-import { Cluster } from '../../support/manual-cluster.mjs';
+import { Cluster, initiate } from '../../support/manual-cluster.mjs';
+import { restart } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { administer } from '../../support/wire.mjs';
 
@@ -126,4 +128,31 @@ test('a rolling upgrade loses and repeats no write, and the mixed cluster moves 
   await stream.close();
   assert.deepEqual(events.sort(), ids.sort());
   t.diagnostic(`${writers.map(w => w.acknowledged.length)} acknowledged writes; errors: ${writers.flatMap(w => w.errors).join('; ') || 'none'}`);
+});
+
+// A batch that exceeds a capped collection evicts its own documents, so one entry inserts and removes the same record.
+test('a secondary of the previous release applies capped entries that evict their own inserts', async t => {
+  const cluster = new OldCluster(), { members, conf } = await cluster.members('shardd', 'set', [{}, { priority: 0 }]), [primary, secondary] = members;
+  t.after(() => cluster.stop());
+  await restart(primary, { programs: undefined });
+  await initiate(members, conf);
+  const db = (await primary.client({ w: 2 })).db('app'), c = await db.createCollection('log', { capped: true, size: 4096, max: 3 });
+  await c.createIndex({ u: 1 }, { unique: true });
+  const insert = first => c.insertMany(Array.from({ length: 20 }, (_, i) => ({ _id: first + i, u: first + i })));
+  const lastIndex = async () => Number((await administer(primary.port, { _isSelf: 1 })).last.index), before = await lastIndex();
+  await insert(0);
+  assert.ok(await lastIndex() - before < 20 / 3, 'the entries are longer than the collection');
+  await Promise.all([100, 200, 300, 400].map(insert));
+  const expected = await c.find().toArray();
+  async function check() {
+    const copy = (await secondary.client({ readPreference: 'secondary' })).db('app');
+    await until(async () => isDeepStrictEqual(await copy.collection('log').find().toArray(), expected), 'the secondary has the same documents');
+    const { valid, nrecords, keysPerIndex } = await copy.command({ validate: 'log', full: true }, { readPreference: 'secondary' });
+    assert.deepEqual({ valid, nrecords, keysPerIndex }, { valid: true, nrecords: 3, keysPerIndex: { _id_: 3, u_1: 3 } });
+  }
+  await check();
+  await restart(secondary, {}, 'SIGKILL'); // It replays the entries.
+  await check();
+  await restart(secondary, { programs: undefined });
+  await check();
 });
