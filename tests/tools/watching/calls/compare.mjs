@@ -24,8 +24,10 @@ function longestSilence(calls, kind, edges = []) {
 function* compareCounts(where, figures, certain, possible, errorMs) {
   // A reply can arrive just as the client gives up.
   const races = Number(/imeoutMS/.test(figures.app) && possible.some(call => hasFailed(call) || call.attempts > 1));
+  // A daemon cannot tell that its error was too late if the client then stands still before it closes the connection.
+  const unreadErrors = Number(/maxTimeMS-socket/.test(figures.app) && errorMs > ERROR_MS + 2 * TICK_MS);
   for (const [name, applies] of Object.entries(FIGURES)) {
-    const least = certain.filter(applies).length - races, most = possible.filter(applies).length + (name === 'calls' ? races : 0);
+    const least = certain.filter(applies).length - races, most = possible.filter(applies).length + ({ calls: races, failed: unreadErrors }[name] ?? 0);
     if (figures[name] < least || figures[name] > most) yield `${where}: ${name} is ${figures[name]}, but the log has ${least} to ${most}.`;
   }
   const least = Math.max(0, ...certain.map(call => call.ms ?? 0)), most = Math.max(0, ...possible.map(call => call.end - call.start));
