@@ -45,4 +45,4 @@ export function pattern(shown) {
 }
 
 export const changesNothing = command => /^(mongosh|sqlite3 -readonly) /.test(command)
-  && !/insert|update|shardCollection|createIndex|rs\.(remove|reconfig)|&$/.test(command);
+  && !/insert|update|shardCollection|createIndex|replSetReconfig|rs\.(remove|reconfig)|&$/.test(command);

@@ -36,7 +36,7 @@ export async function checkRegions() {
   for (const { command, shown } of extract(page).filter(step => !/^shardlet (up|down)/.test(step.command))) {
     const options = { fails: shown.some(line => line.startsWith('FAILED')) };
     const check = async () => assert.match((await run(translate(command), options)).trim(), pattern(shown.join('\n')));
-    await (changesNothing(command) ? untilNoError(check) : check());
+    await (changesNothing(command) ? untilNoError(() => check().then(() => true), command) : check());
     console.log(`ok  ${command.split('\n')[0]}`);
   }
   await checkRestore();
