@@ -45,7 +45,8 @@ static bool failure_lies_between(const struct trace_steps *all, int64_t from_us,
 // While there is room, a long step and a retry stay by themselves, because their place in the order explains the request.
 static bool merges(const struct trace_steps *all, const struct trace_step *into, const struct trace_step *s) {
   if (s->running || into->running || into->error != s->error || into->unsent != s->unsent || into->lost != s->lost ||
-      into->depth != s->depth || !is_same_wait(into, s) || strcmp(into->detail, s->detail) != 0)
+      into->depth != s->depth || into->distance_ms != s->distance_ms || !is_same_wait(into, s) ||
+      strcmp(into->detail, s->detail) != 0)
     return false;
   bool are_short = s->us < TRACE_SLOW_US && into->us < (int64_t)TRACE_SLOW_US * into->count;
   return all->n == TRACE_STEPS || (are_short && (s->error || !failure_lies_between(all, into->start_us, s->start_us)));
@@ -64,6 +65,7 @@ void trace_steps_add(struct trace_steps *all, const struct trace_step *step, str
   bool is_full = all->n == TRACE_STEPS;
   struct trace_step *place = NULL;
   if (owner) owner->remarkable |= step->error || kinds[step->kind].remarkable;
+  if (owner) owner->distant |= step->distance_ms > 0;
   for (struct trace_step *s = all->at; s < all->at + all->n; s++) {
     if (merges(all, s, step)) {
       s->count += BSON_MIN(step->count, INT32_MAX - s->count);
@@ -97,6 +99,7 @@ static struct trace_step parse_step(const bson_t *doc, int64_t zero_us) {
                          .us = read_us(doc, "ms"),
                          .count = BSON_MAX((int32_t)doc_i64(doc, "count", 1), 1),
                          .error = (int32_t)doc_i64(doc, "error", 0),
+                         .distance_ms = (int32_t)doc_i64(doc, "distanceMs", 0),
                          .depth = (uint8_t)doc_i64(doc, "depth", 0),
                          .running = doc_has(doc, "running"),
                          .unsent = doc_has(doc, "unsent"),
@@ -138,6 +141,7 @@ static void add_call(const struct traced_call *call, struct trace_step *step, st
   trace_steps_add(all, step, owner);
   silence.kind = WAITS_silence;
   silence.depth++;
+  silence.distance_ms = 0;
   if (quiet_us >= SILENCE_US) {
     silence.start_us = call->heard_us;
     silence.us = quiet_us;
@@ -178,6 +182,7 @@ static void add_scope(struct trace_steps *all, const struct wait_scope *s, int64
   struct trace_step step = {or_empty(s->on),          or_empty(s->detail),        "",
                             .start_us = s->start_us,  .us = now_us - s->start_us, .count = 1,
                             .kind = (uint8_t)s->kind, .depth = s->depth,          .running = !owner};
+  step.distance_ms = (int32_t)s->distance_ms;
   if (s->call)
     add_call(s->call, &step, all, owner);
   else
@@ -255,6 +260,7 @@ static void append_step(const struct trace_step *s, int64_t zero_us, bson_t *to)
   BSON_APPEND_DOUBLE(to, "ms", (double)s->us / 1000);
   BSON_APPEND_INT32(to, "depth", s->depth);
   if (s->count > 1) BSON_APPEND_INT32(to, "count", s->count);
+  if (s->distance_ms) BSON_APPEND_INT32(to, "distanceMs", s->distance_ms);
   if (s->error) BSON_APPEND_INT32(to, "error", s->error);
   if (s->error && s->unsent) BSON_APPEND_BOOL(to, "unsent", true);
   if (s->error && s->lost) BSON_APPEND_BOOL(to, "lost", true);

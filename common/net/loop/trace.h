@@ -56,6 +56,7 @@ struct trace_step {
   const bson_t *stale;  // see trace_explain_refusal(); may be NULL
   int64_t start_us, us; // in clock_mono_us() time; `us` is the sum if similar steps were merged
   int32_t count, error; // the number of merged steps, and the code with which a call has failed
+  int32_t distance_ms;  // see struct wait_scope
   uint8_t kind, depth;
   bool running;
   // For a failed call: nothing of it has left this process, no reply has arrived, and it has surely written nothing.
@@ -80,6 +81,7 @@ struct trace {
   const char *gave_up;     // see trace_give_up(); may be NULL
   bool is_job;             // see trace_begin_job()
   bool remarkable;         // a call has failed, or a wait had a remarkable kind
+  bool distant;            // a step has a distance
   bool may_have_written;   // it has proposed a write, or has made a call that is not known to be harmless
   bool uncommitted;        // a member has acknowledged its write before the commit, so a rollback can undo the write
   bool repeated;           // see trace_note_repeat()
@@ -110,6 +112,7 @@ struct wait_scope {
   const char *condition; // completes "while waiting for"; "{on}" and "{detail}" stand for those fields
   const char *on, *detail;
   const struct trace *job; // the job that the request awaits, whose long waits then become steps of the request
+  int64_t distance_ms;     // the injected round trip to the called daemon or to the nearest majority
   // The remaining fields are internal.
   struct operation *op;
   struct trace *trace; // NULL until the first wait, and if the operation has no trace
@@ -119,7 +122,7 @@ struct wait_scope {
   uint8_t depth;
 };
 
-// The optional arguments after the condition are `.on =`, `.detail =` and `.job =`. No string may contain a value from a
+// The optional arguments after the condition set the other public fields. No string may contain a value from a
 // document or a filter. The variable `waiting` is the scope. A scope that never waits costs a few stores, and leaves no step.
 #define WAITING(operation, name, ...)                                                                                  \
   __attribute__((cleanup(wait_scope_leave))) struct wait_scope waiting = {WAITS_##name, __VA_ARGS__};                  \

@@ -17,6 +17,7 @@
 #include "common/net/remote/distance.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/launcher_proof.h"
+#include "common/net/remote/links.h"
 #include "common/net/remote/pool.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/old_peers.h"
@@ -346,7 +347,7 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   *sent = false;
   *reply = NULL;
   __attribute__((cleanup(traced_call_free))) struct traced_call call = {0};
-  WAITING(op, reply, NULL, .on = host);
+  WAITING(op, reply, NULL, .on = host, .distance_ms = link_delay_ms(host));
   bool is_traced = !cmd->probe && traced_call_begin(&call, &waiting, sent);
   if (outwaits_freeze) operation_coordination(op)->awaited = host;
   bool patient = outwaits_freeze || (cmd->for_client && !is_silent(r, host));

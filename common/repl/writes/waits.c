@@ -82,7 +82,8 @@ static int64_t call_roll_if_due(struct repl *r, uint64_t round) {
   uint64_t term = r->role.leading, last = consensus_last(r->consensus);
   uint64_t barrier = r->barriers.begun + 1, round = r->roll_call.round + 1;
   int64_t barrier_at = loop_now_ms(r->loop) + (calls_roll ? ROLL_CALL_MS + distance_to_majority_ms(r) : 0);
-  WAITING(op, replication, "a majority of the replica set to confirm the primary");
+  WAITING(op, replication, "a majority of the replica set to confirm the primary",
+          .distance_ms = distance_to_majority_ms(r));
   for (;;) {
     if (r->role.leading != term || !repl_in_office(r)) return not_primary(r, err);
     finish_barrier(r);

@@ -17,6 +17,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/trace.h"
 #include "common/net/remote/distance.h"
+#include "common/repl/distance.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/breathe.h"
 #include "common/repl/consensus/transport.h"
@@ -436,7 +437,7 @@ bool write_propose(struct write *w, struct error *err) {
                                          int64_t limit_ms, struct error *err) {
   const struct repl *r = w->repl;
   struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
-  WAITING(op, replication, NULL);
+  WAITING(op, replication, NULL, .distance_ms = distance_to_majority_ms(r));
   while (proposal_is_pending(p) && !(p->owner.published && w->sees_overlay)) {
     waiting.condition = p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
                                                       : "a majority of the replica set to store the write";

@@ -129,7 +129,8 @@ static bool reached(const struct repl *r, const struct wanted *w, uint64_t index
                                    int64_t timeout_ms, struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
   bool announced = false;
-  WAITING(op, replication, "the {detail} to be satisfied", .detail = w->name);
+  WAITING(op, replication, "the {detail} to be satisfied", .detail = w->name,
+          .distance_ms = w->majority ? distance_to_majority_ms(r) : 0);
   while (!reached(r, w, index)) {
     if (index > r->apply.index) {
       // If the healthy members cannot satisfy the write concern, the entries stay at risk, as they do in MongoDB.

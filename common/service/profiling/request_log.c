@@ -244,7 +244,7 @@ void request_log_end(struct request *r, const bson_t *reply) {
   if (observer) observer(t, reply, code, now_us);
   if (!t->notices.connection) {
     if (troubled) keep_record(t, now_us, reply, code);
-  } else if (troubled || t->uncommitted) {
+  } else if (troubled || t->uncommitted || t->distant) {
     // A member of a shard cannot know the outcome of a commit as a whole, so only a write of documents is harmless.
     bool harmless = code && !r->autocommit_given && verdict_of(t, r, reply, code) == VERDICT_NO;
     trace_send_notice(t, now_us, harmless);

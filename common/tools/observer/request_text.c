@@ -381,6 +381,82 @@ static void explain_round_trips(struct explanation *x) {
     SAY(x, "%s recorded no long wait.", x->server);
 }
 
+// --- distances ---
+
+// Returns the time that an injected distance has surely added to a step, or 0. A step that has taken less than its round
+// trips has not waited for them, as when the write was already committed.
+static double distance_cost(const bson_t *step) {
+  double ms = doc_double(step, "distanceMs", 0) * (double)doc_i64(step, "count", 1);
+  return doc_double(step, "ms", 0) >= ms * 0.95 && !doc_has(step, "lost") ? ms : 0;
+}
+
+struct distance {
+  const bson_t *step; // the first of its kind, or NULL
+  double cost_ms;     // of all steps like it
+};
+
+// Returns the distance that has cost the most time among the request's own calls, the members' calls, or the waits for a
+// majority. The costs of different daemons are not added, because their calls can overlap.
+static struct distance longest_distance(struct arena *a, const bson_t *request, const char *kind, bool own) {
+  struct distance longest = {};
+  const bson_t **steps = array_docs(a, request, "steps", NULL);
+  for (const bson_t **s = steps; *s; s++) {
+    struct step like = {*s, kind, doc_str(*s, "on", ""), doc_str(*s, "by", "")};
+    bool is_own_step = is(like.by, doc_str(request, "server", ""));
+    if (!is_like(*s, &like) || !distance_cost(*s) || (is(kind, "reply") && is_own_step != own)) continue;
+    struct distance d = {*s};
+    for (const bson_t **t = s; *t; t++)
+      if (is_like(*t, &like) && doc_i64(*t, "distanceMs", 0) == doc_i64(*s, "distanceMs", 0))
+        d.cost_ms += distance_cost(*t);
+    if (d.cost_ms > longest.cost_ms) longest = d;
+  }
+  return longest;
+}
+
+enum { DISTANCES = 3 };
+
+static void find_distances(struct arena *a, const bson_t *request, struct distance found[DISTANCES]) {
+  found[0] = longest_distance(a, request, "reply", true);
+  found[1] = longest_distance(a, request, "reply", false);
+  found[2] = longest_distance(a, request, "replication", false);
+}
+
+// `distance` is "far" or a time.
+static const char *distance_text(struct arena *a, const bson_t *step, const char *distance) {
+  return arena_printf(a, "%s was %s away from %s", doc_str(step, "on", "The nearest majority"), distance,
+                      doc_str(step, "by", ""));
+}
+
+static void explain_distances(struct explanation *x) {
+  struct distance found[DISTANCES];
+  find_distances(x->arena, x->request, found);
+  for (const struct distance *d = found; d < found + DISTANCES; d++) {
+    if (!d->step || d->cost_ms < x->ms / 10) continue;
+    double ms = doc_double(d->step, "distanceMs", 0);
+    SAY(x, "%s because of 'shardlet delay'", distance_text(x->arena, d->step, time_text(x, ms)));
+    if (d->cost_ms > ms) buf_printf(&x->text, ", and the request paid that round trip %.0f times", d->cost_ms / ms);
+    buf_printf(&x->text, ".");
+  }
+}
+
+// Returns NULL unless distances account for half of the request's time.
+static const char *distance_heading(struct arena *a, const bson_t *request) {
+  struct distance found[DISTANCES], longest = {};
+  double total_ms = 0;
+  find_distances(a, request, found);
+  for (const struct distance *d = found; d < found + DISTANCES; d++) {
+    total_ms += d->cost_ms;
+    if (d->cost_ms > longest.cost_ms) longest = *d;
+  }
+  double sum_ms = 0;
+  bson_t step;
+  for (struct array_reader steps = array_at(request, "steps"); array_next_doc(&steps, &step);)
+    sum_ms += distance_cost(&step);
+  if (doc_has(request, "orderedRoundTrips")) total_ms = sum_ms; // The calls of an ordered bulk do not overlap.
+  if (!longest.step || total_ms < doc_double(request, "ms", 0) / 2) return NULL;
+  return arena_printf(a, "%s.", distance_text(a, longest.step, "far"));
+}
+
 // --- the end ---
 
 static void explain_missing_retry(struct explanation *x) {
@@ -508,6 +584,7 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
       explain_wait(&x, s);
   }
   if (!is_ordered && (is_marked || (is_slow && !x.time_is_explained))) explain_round_trips(&x);
+  explain_distances(&x);
   if (doc_has(request, "omittedSteps")) SAY(&x, "Further steps were not recorded.");
   int32_t code = (int32_t)doc_i64(request, "code", 0);
   if (code) explain_missing_retry(&x);
@@ -527,6 +604,11 @@ const char *request_heading(struct arena *a, const bson_t *r) {
   double ms = doc_double(r, "ms", 0);
   const char *slowest = NULL;
   bson_t wait;
+  bool is_troubled = doc_i64(r, "code", 0) || has_left;
+  for (struct array_reader steps = array_at(r, "steps"); array_next_doc(&steps, &wait);)
+    is_troubled |= doc_has(&wait, "error");
+  const char *distance = is_troubled ? NULL : distance_heading(a, r);
+  if (distance) return distance;
   if (doc_doc(r, "cause", &wait)) return wait_text(a, &wait, doc_str(&wait, "by", ""), "", running);
   for (struct array_reader steps = array_at(r, "steps"); array_next_doc(&steps, &wait);) {
     if (error_is_stale((int32_t)doc_i64(&wait, "error", 0)))

@@ -127,7 +127,7 @@ export function summaryOf(row) {
 function linesOf(r, step, inner) {
   const isCall = step.for === 'reply', silence = inner.find(s => s.for === 'silence' && s.on === step.on && s.ms > 0.8 * step.ms);
   /** @param {RequestStep} s @param {string} name */
-  const label = (s, name = fill(waits[kindOf(s)] ?? kindOf(s), s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
+  const label = (s, name = fill(waits[kindOf(s)] ?? kindOf(s), s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms), s.distanceMs && `${span(s.distanceMs)} away`].filter(Boolean).join(' · ');
   const isSilent = (/** @type {RequestStep} */ s) => s.for === 'silence' || s.for === 'stoodStill', open = (/** @type {RequestStep} */ s) => (s.running ? ' open' : '');
   const reported = inner.filter(s => !(silence && isSilent(s)) && s.ms >= Math.max(r.ms / 10, 1) && (s.for !== 'reply' || s.ms >= 100)).sort((a, b) => b.ms - a.ms).slice(0, mostInnerWaits).sort((a, b) => a.start - b.start);
   const kind = silence || isSilent(step) ? 'silent' : step.error || step.running || step.for === 'primary' ? 'wait' : isCall ? 'ok' : 'own';

@@ -219,6 +219,21 @@ static void test_a_later_attempt_is_named(void **state) {
                "may have been applied. The driver retried on mongos-2, and that attempt succeeded.");
 }
 
+static void test_a_distance_is_named_only_if_it_has_cost_time(void **state) {
+  const char *far = CALL("sh1-1", "sh1", 0, 163, "'distanceMs':80,") "," INNER("replication", 81, "'distanceMs':80,");
+  const bson_t *r = JSON("{'server':'mongos','ms':164,'steps':[%s]}", far);
+  assert_parts(request_sentences(memory, r, NULL, true),
+               "sh1-1 was 80 ms away from mongos|The nearest majority was 80 ms away from sh1-1");
+  assert_string_equal(request_heading(memory, r), "sh1-1 was far away from mongos.");
+  r = JSON("{'server':'mongos','ms':410,'steps':[%s]}", CALL("sh1-1", "sh1", 0, 405, "'count':5,'distanceMs':80,"));
+  assert_parts(request_sentences(memory, r, NULL, true), "paid that round trip 5 times");
+  r = JSON("{'server':'mongos','ms':3000,'steps':[%s]}", CALL("sh1-1", "sh1", 0, 3000, "'distanceMs':80,"));
+  assert_parts(request_sentences(memory, r, NULL, true), "!away");
+  assert_string_equal(request_heading(memory, r), "sh1-1 was slow to reply.");
+  r = JSON("{'server':'sh1-1','ms':120,'steps':[%s]}", INNER("replication", 20, "'distanceMs':80,"));
+  assert_parts(request_sentences(memory, r, NULL, false), "!away");
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_stories),
@@ -226,6 +241,7 @@ int main(void) {
       cmocka_unit_test(test_failures_of_migrations),
       cmocka_unit_test(test_only_an_unknown_result_may_have_been_applied),
       cmocka_unit_test(test_a_later_attempt_is_named),
+      cmocka_unit_test(test_a_distance_is_named_only_if_it_has_cost_time),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
 }
