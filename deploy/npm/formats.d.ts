@@ -57,6 +57,8 @@ export interface LauncherStatus {
   notes?: string[];
   /** The shell commands that repair cut links, and bring back the daemons which the cluster needs. */
   commands?: string[];
+  regionFaults?: RegionFault[];
+  linkDelays?: LinkDelay[];
   problems?: Problem[];
 }
 
@@ -84,6 +86,8 @@ export interface ObservedStatus {
   notes?: string[];
   /** The shell commands that repair cut links, and bring back the daemons which the cluster needs. */
   commands?: string[];
+  regionFaults?: RegionFault[];
+  linkDelays?: LinkDelay[];
   problems?: Problem[];
 }
 
@@ -429,7 +433,7 @@ export interface ClusterEvent {
  */
 export type WatchEvent =
   | OverviewEvent | DaemonEvent | ElectionEvent | OutageEvent | NetworkEvent | RouteEvent | ObserverEvent
-  | DelayEvent | LagEvent | DelayedEvent | StallEvent | LockEvent | DiskEvent | FailPointEvent | QuiesceEvent | TimerEvent | HoldEvent
+  | RegionEvent | DistanceEvent | DelayEvent | LagEvent | DelayedEvent | StallEvent | LockEvent | DiskEvent | FailPointEvent | QuiesceEvent | TimerEvent | HoldEvent
   | ReadsEvent | WaitingEvent | BlockedEvent | ProblemEvent | PendingEvent | RollbackEvent | MigrationEvent | StaleEvent
   | RequestsEvent | WritesEvent | SummaryEvent | ReportEvent | PageEvent | NoticeEvent;
 
@@ -533,6 +537,43 @@ export interface RouteEvent extends DaemonEventBase {
   peerSet: string;
   /** False when it reaches that primary again. */
   cut: boolean;
+}
+
+/** All daemons in a region have the same fault. */
+export interface RegionFault {
+  region: string;
+  /** "silent" means that they are unreachable or unresponsive. "absence" appears only when they are all back. */
+  fault: 'killed' | 'exited' | 'paused' | 'stopping' | 'restarted' | 'silent' | 'absence' | 'stall' | 'cut' | 'client cut';
+  /** False when the fault has ended. */
+  lasts: boolean;
+  /** The region's daemons. */
+  names: string[];
+  /** The daemons or the clients from which they are cut. */
+  peers?: string[];
+  /** The time until a timer ends the fault. */
+  remainingMs?: number;
+  /** The arguments of the `shardlet` command that ends the fault. */
+  repair?: string;
+}
+
+/** It summarizes the events about the single daemons or links, which follow it. */
+export interface RegionEvent extends EventBase, RegionFault {
+  event: 'region';
+}
+
+/** A delay between daemons. `what` and `from` are the targets of its command. */
+export interface LinkDelay {
+  what: string;
+  from?: string;
+  /** The added round trip, which is 0 when the delay has ended. */
+  delayMs: number;
+  remainingMs?: number;
+  /** The arguments of the `shardlet` command that ends the delay. */
+  repair?: string;
+}
+
+export interface DistanceEvent extends EventBase, LinkDelay {
+  event: 'distance';
 }
 
 /** The router through which `watch` sees the cluster has lost or regained contact with all other daemons. */
@@ -999,6 +1040,8 @@ export interface RequestStep extends RequestWait {
   harmless?: boolean;
   /** For a wait for a primary or for routing metadata, the replica set that it depends on. The config servers are "config". */
   needs?: string;
+  /** The round trip that `shardlet delay` had added to this call, or to the nearest majority in a wait for replication. */
+  distanceMs?: number;
   /** For example, the holder of a lock. */
   detail?: string;
   /** The version that the router sent to a shard, and the shard's own version. If the request's key has moved to another shard, `chunk` is a hash of its chunk's lower bound. */

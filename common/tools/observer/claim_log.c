@@ -4,12 +4,16 @@
 
 #include "common/base/arena_map.h"
 #include "common/tools/control/link_report.h"
+#include "common/tools/observer/claims_regions.h"
 #include "common/tools/observer/fault_fields.h"
 
 enum {
   GATHER_MS = 500,     // a round of probes
   PROMPT_MS = 1000,    // from a repair to the next probe, unless the observation has a gap
   UNSETTLED_MS = 3000, // an election waits this long for the probe that shows its cause
+  SPREAD_MS = 1500,    // the probes of all daemons show a common failure within this time
+  START_MS = 3000,     // a launcher starts all daemons of a region within this time
+  RETURN_MS = 8000,    // the return of a daemon waits this long for the others of its region
 };
 
 // A set of claims with its own memory.
@@ -300,6 +304,8 @@ static void follow(struct claim_log *l, struct generation *g, struct claim *c) {
     c->id = arena_strdup(g->arena, before->id);
     c->when = before->when;
     c->is_old = before->is_old;
+    // The links of a region are repaired one by one, and a claim that has had no line needs none for its end.
+    if (claim_is_folded(before) && !claim_is_folded(c)) CLAIM_PUT(c, "_folded", true);
     if (claim_rules[c->kind].ending != ENDS_WITH_STATE) (void)update_queued(l, c);
   }
   generation_add(g, c);
@@ -406,40 +412,91 @@ const struct claims *claim_log_current(const struct claim_log *l) {
   return l->has_begun ? &l->holding : NULL;
 }
 
+// --- the changes that are due ---
+
+static bool has_queued_return(const struct claim_log *l, const struct daemon_state *d) {
+  for (size_t i = l->n; i-- > 0;)
+    if (l->queue[i].claim->witness == d && claim_rules[l->queue[i].claim->kind].ending == ENDS_WITH_STATE &&
+        claim_is_of_return(l->queue[i].claim))
+      return true;
+  return false;
+}
+
+// Returns true if the claim is about a daemon's return, and the rest of its region may be about to follow.
+static bool awaits_region(const struct claim_log *l, const struct claim *c, int64_t waited_ms) {
+  bool is_incomplete = false;
+  if (waited_ms >= RETURN_MS || c->is_old || !claim_is_of_return(c) || !c->witness->region) return false;
+  for (size_t i = 0; i < l->evidence->n; i++) {
+    const struct daemon_state *d = l->evidence->daemons[i];
+    if (d->removed || d->region != c->witness->region) continue;
+    bool is_coming = d->outdated || d->unconfirmed || d->state == DAEMON_STARTING || d->state == DAEMON_RECOVERING ||
+                     is_probe_failure(d->state) || (is_failure(d->state) && waited_ms < START_MS);
+    if (!is_coming && (is_failure(d->state) || !has_queued_return(l, d))) return false;
+    is_incomplete |= is_coming;
+  }
+  return is_incomplete;
+}
+
 // Returns true if the change has waited for its own delay and for `gather_ms`.
 static bool is_due(const struct claim_log *l, const struct change *change, int64_t now_ms, int64_t gather_ms) {
   const struct claim *c = change->claim;
   if (now_ms == INT64_MAX) return !c->patience_ms;
+  if (awaits_region(l, c, now_ms - change->found_ms)) return false;
   bool awaits_cause = claim_rules[c->kind].awaits_cause && !evidence_is_settled(l->evidence, c->witness->set, NULL);
   return now_ms - change->found_ms >= BSON_MAX(c->patience_ms, awaits_cause ? UNSETTLED_MS : c->is_old ? 0 : gather_ms);
 }
 
-struct claims claim_log_take(struct claim_log *l, struct arena *a, int64_t now_ms) {
-  struct claims due = {0};
+// Returns a flag for each change in the queue.
+static bool *find_ready(struct claim_log *l, struct arena *a, int64_t now_ms) {
+  const struct evidence *e = l->evidence;
   bool kinds[CLAIM_KINDS] = {0}; // those that are due, so that a claim does not miss the sentence which it can share
+  bool *ready = arena_zalloc(a, l->n + 1);
+  int64_t gather_ms = evidence_has_regions(e) && !map_count(e->launcher_rows) ? SPREAD_MS : GATHER_MS;
   size_t end = 0;
-  for (size_t i = 0; l->has_begun && i < l->evidence->n; i++)
-    if (evidence_starts_set(l->evidence, i)) follow_history(l, l->evidence->daemons[i]->set);
   for (size_t i = 0; i < l->n; i++) {
     if (l->queue[i].found_ms < 0) l->queue[i].found_ms = now_ms;
     enum claim_kind kind = l->queue[i].claim->kind;
     if (kinds[kind]) l->queue[i].claim->patience_ms = 0;
-    if (!is_due(l, &l->queue[i], now_ms, kinds[kind] ? 0 : GATHER_MS) || (claim_rules[kind].step && now_ms < INT64_MAX))
+    if (!is_due(l, &l->queue[i], now_ms, kinds[kind] ? 0 : gather_ms) || (claim_rules[kind].step && now_ms < INT64_MAX))
       continue;
     end = i + 1;
     kinds[kind] = claim_rules[kind].merges;
   }
-  for (size_t i = 0, position = 0; i < l->n; position++) {
+  for (size_t i = 0; i < l->n; i++) {
     const struct claim *c = l->queue[i].claim;
     const struct claim_rules *rules = &claim_rules[c->kind];
-    bool is_ready = rules->step || c->is_update ||
-                    (position < end && is_due(l, &l->queue[i], now_ms, rules->awaits_cause ? GATHER_MS : 0));
-    if (!is_ready && rules->awaits_cause) end = 0;
-    if (is_ready) claims_append(a, &due, claim_copy(a, c));
-    if (is_ready)
-      dequeue(l, &l->queue[i]);
-    else
-      i++;
+    ready[i] = rules->step || c->is_update ||
+               (i < end && is_due(l, &l->queue[i], now_ms, rules->awaits_cause ? GATHER_MS : 0));
+    if (!ready[i] && rules->awaits_cause) end = 0;
   }
+  return ready;
+}
+
+// The changes for which one claim about a region stands leave the queue together.
+static void complete_regions(const struct claim_log *l, struct arena *a, bool *ready) {
+  struct claims queued = {0};
+  for (size_t i = 0; i < l->n; i++) claims_append(a, &queued, l->queue[i].claim);
+  struct claim **summaries = claims_summarize_regions(a, l->evidence, &queued);
+  struct map *due = map_in_arena(a);
+  for (size_t i = 0; i < l->n; i++)
+    if (ready[i] && summaries[i]) (void)map_puts(due, summaries[i]->id, due);
+  for (size_t i = 0; i < l->n; i++) ready[i] |= summaries[i] && map_gets(due, summaries[i]->id);
+}
+
+struct claims claim_log_take(struct claim_log *l, struct arena *a, int64_t now_ms) {
+  struct claims due = {0};
+  for (size_t i = 0; l->has_begun && i < l->evidence->n; i++)
+    if (evidence_starts_set(l->evidence, i)) follow_history(l, l->evidence->daemons[i]->set);
+  bool *ready = find_ready(l, a, now_ms);
+  complete_regions(l, a, ready);
+  for (size_t i = 0; i < l->n; ready++) {
+    if (!*ready) {
+      i++;
+      continue;
+    }
+    claims_append(a, &due, claim_copy(a, l->queue[i].claim));
+    dequeue(l, &l->queue[i]);
+  }
+  due = claims_fold_regions(a, l->evidence, &due);
   return claims_merge(a, &due, IN_LINES);
 }

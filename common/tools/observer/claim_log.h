@@ -10,7 +10,8 @@ struct claim_log *claim_log_new(struct evidence *e);
 // Forgets all claims, and begins again when the evidence is complete.
 void claim_log_restart(struct claim_log *l);
 // Returns the beginnings, ends and updates that are due, in `a`. Each waits for a moment after the first call that finds it,
-// so that the changes of one fault appear in the order of their times and share a sentence. `now_ms` may be of any clock.
+// so that the changes of one fault appear in the order of their times and share a sentence or a claim about their region.
+// `now_ms` may be of any clock.
 // INT64_MAX returns all of them, except the conditions that have not lasted long enough.
 struct claims claim_log_take(struct claim_log *l, struct arena *a, int64_t now_ms);
 // Returns the claims that hold, which are valid until the next observation. Returns NULL before the log has begun.

@@ -2,7 +2,8 @@
 //
 //   {name}            a string, a number, or an array as "a, b and c"
 //   {name:FORMAT}     `ms` is a duration, `set` the name of a set, `or` an array of alternatives, `count` its length, and
-//                     `subject` begins a sentence. Any other format is a table of phrases, in which the value is the key.
+//                     `subject` begins a sentence. `target` is the target of a fault command. Any other format is a table of
+//                     phrases, in which the value is the key.
 //   {name|one|many}   a word, by a number or by the length of an array
 //   {name?} {name!}   nothing, but the value must be present or missing
 //   [...]             is left out if one of its values is missing, false or empty
@@ -12,7 +13,9 @@
 
 #include "common/tools/control/duration.h"
 #include "common/tools/control/list_text.h"
-#include "common/tools/observer/claims.h"
+#include "common/tools/control/target.h"
+#include "common/tools/control/user_commands.h"
+#include "common/tools/observer/claims_regions.h"
 #include "common/tools/observer/fault_fields.h"
 
 const struct claim_rules claim_rules[CLAIM_KINDS] = {
@@ -108,6 +111,8 @@ static const char *value_for(struct arena *a, const bson_t *values,
   if (is_array && strcmp(rest, "count") != 0) return (*rest ? alternatives_text : list_text)(a, &array);
   if (!text) return arena_printf(a, "%lld", (long long)number);
   if (!strcmp(rest, "set")) return set_text(text);
+  if (!strcmp(rest, "target"))
+    return target_region(text) ? arena_printf(a, "the region %s", target_region(text)) : text;
   if (!strcmp(rest, "subject")) return strchr(text, ' ') ? arena_printf(a, "%c%s", toupper(*text), text + 1) : text;
   return *rest ? claim_phrase(a, rest, text, values) : text;
 }
@@ -154,7 +159,14 @@ static const char *addition(struct arena *a, const struct claim *c, const char *
 
 const char *claim_full_text(struct arena *a, const struct claim *c) {
   const char *text = join_sentences(a, claim_text(a, c), addition(a, c, claim_rules[c->kind].detail));
-  return join_sentences(a, text, addition(a, c, claim_rules[c->kind].remedy));
+  text = join_sentences(a, text, addition(a, c, claim_rules[c->kind].remedy));
+  bool has_end = claim_rules[c->kind].in_terminal && c->state == CLAIM_HOLDS;
+  return has_end ? join_sentences(a, text, claim_phrase(a, "terminal", "end", c->values)) : text;
+}
+
+const char *claim_repair_command(struct arena *a, const struct claim *c) {
+  const char *words = c->state == CLAIM_HOLDS ? doc_str(c->values, "repair", NULL) : NULL;
+  return words && !doc_has(c->values, "remainingMs") ? user_command(a, words) : NULL;
 }
 
 // --- documents ---
@@ -188,6 +200,7 @@ const bson_t *claim_json(struct arena *a, const struct claim *c) {
     if (texts[i][1]) BSON_APPEND_UTF8(json, texts[i][0], texts[i][1]);
   if (c->state == CLAIM_HOLDS && doc_doc(c->values, "commands", &commands))
     BSON_APPEND_ARRAY(json, "commands", &commands);
+  if (claim_is_folded(c)) BSON_APPEND_BOOL(json, "folded", true);
   BCON_APPEND(json, "bad", BCON_BOOL(c->state == CLAIM_HOLDS && r->place >= IN_ROW), "values",
               BCON_DOCUMENT(claim_fields(a, c)));
   return json;

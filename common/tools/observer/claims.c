@@ -7,13 +7,16 @@
 #include "common/tools/control/list_text.h"
 #include "common/tools/control/process_advice.h"
 #include "common/tools/control/requests.h"
+#include "common/tools/control/user_commands.h"
+#include "common/tools/observer/claims_regions.h"
 #include "common/tools/observer/fault_fields.h"
 
 enum {
   ELECTION_PATIENCE_MS = 8000, // an outage that an election may end gets no line for this long
-  LAG_PATIENCE_MS = 2000,      // a member that has just returned is far behind for a moment
-  VAGUE_MS = 3000,    // if the beginning of a silence is less certain, its sentence gives the last sign of life
-  NOTABLE_GROWTH = 5, // a growing age of majority reads gets a line at 2, 10 and 50 seconds, and so on
+  DISTANT_PENDING_MS = 5000,
+  LAG_PATIENCE_MS = 2000, // a member that has just returned is far behind for a moment
+  VAGUE_MS = 3000,        // if the beginning of a silence is less certain, its sentence gives the last sign of life
+  NOTABLE_GROWTH = 5,     // a growing age of majority reads gets a line at 2, 10 and 50 seconds, and so on
 };
 
 struct derivation {
@@ -169,6 +172,8 @@ static void add_reported(struct derivation *x, const struct daemon_state *d) {
   if ((c = add_field(x, CLAIM_PENDING, d, "pendingWrites"))) {
     c->variant = d->probed == DAEMON_PRIMARY ? "primary" : "";
     PUT(c, "_primary", c->variant);
+    // Each write is pending for a round trip to a distant majority, which is no news.
+    if (*c->variant && doc_has(d->faults, "delayedLinks")) c->patience_ms = DISTANT_PENDING_MS;
   }
   for (struct array_reader r = array_at(d->faults, "clientCuts"); array_next_doc(&r, &one);) {
     c = add_about(x, CLAIM_CLIENT_CUT, d, client_cut_peer(x->a, &one));
@@ -185,6 +190,10 @@ static void add_reported(struct derivation *x, const struct daemon_state *d) {
   c->continues = excess < BEHIND_SECONDS;
   c->patience_ms = LAG_PATIENCE_MS;
   PUT(c, "lagSeconds", d->lag_seconds);
+  const struct daemon_state *primary = evidence_primary(x->e, d->set);
+  if (!primary || !regions_are_cut(x->e, d, primary)) return;
+  PUT(c, "_folded", true);
+  c->variant = "folded"; // If the lag outlasts the cut, it needs its own line.
 }
 
 static void add_timers(struct derivation *x, const struct daemon_state *d) {
@@ -229,6 +238,32 @@ static void add_cuts(struct derivation *x, size_t index) {
     bool owns = cuts == count_cuts(peer) ? index < i : cuts > count_cuts(peer);
     if (owns && daemons_are_cut(d, peer)) (void)add_link(x, CLAIM_CUT, d, peer);
   }
+}
+
+static void add_link_delay(struct derivation *x, const struct daemon_state *d, const bson_t *rule) {
+  const char *what = doc_str(rule, "what", ""), *from = doc_str(rule, "from", NULL);
+  struct claim *c = ADD(x, CLAIM_LINK_DELAY, d, "%s %s", what, from ? from : "");
+  const char *repair = arena_printf(x->a, "delay %s 0", user_shell_word(x->a, what));
+  c->variant = arena_printf(x->a, "%lld %d", (long long)doc_i64(rule, "ms", 0), doc_has(rule, "endsAtMs"));
+  PUT(c, "what", what);
+  PUT(c, "from", from);
+  PUT(c, "delayMs", doc_i64(rule, "ms", 0));
+  PUT(c, "repair", from ? arena_printf(x->a, "%s --from %s", repair, user_shell_word(x->a, from)) : repair);
+  if (doc_has(rule, "endsAtMs")) PUT(c, "remainingMs", BSON_MAX(doc_i64(rule, "endsAtMs", 0) - x->e->latest_ms, 0));
+}
+
+// Each daemon reports all rules. A probe can precede a change, so a rule is taken from the daemon whose report is the newest.
+static void add_link_delays(struct derivation *x) {
+  const struct daemon_state *witness = NULL;
+  bson_t rule;
+  for (size_t i = 0; i < x->e->n; i++) {
+    const struct daemon_state *d = x->e->daemons[i];
+    if (daemon_reports(d) && doc_has(d->faults, "linkDelays") && (!witness || d->faults_ms > witness->faults_ms))
+      witness = d;
+  }
+  if (!witness) return;
+  for (struct array_reader r = array_at(witness->faults, "linkDelays"); array_next_doc(&r, &rule);)
+    add_link_delay(x, witness, &rule);
 }
 
 // --- the waits that daemons report ---
@@ -422,6 +457,7 @@ static void add_route(struct derivation *x, const struct daemon_state *from, con
   const char *effect = is(to->set, CONFIG_SET) ? "to config" : is(from->set, CONFIG_SET) ? "from config" : "shards";
   BCON_APPEND(c->values, "peer", BCON_UTF8(to->name), "peerSet", BCON_UTF8(to->set), "_router",
               BCON_BOOL(from->is_router), "_effect", BCON_UTF8(from->is_router ? "router" : effect));
+  if (regions_are_cut(x->e, from, to)) PUT(c, "_folded", true);
 }
 
 static void add_links(struct derivation *x, const char *set, const struct set_health *h) {
@@ -564,6 +600,7 @@ static void add_all(struct derivation *x) {
   }
   if (!is_complete) return;
   if (sets && writable_sets == sets) add_summary(x);
+  add_link_delays(x);
   add_hold(x);
   add_problems(x);
 }

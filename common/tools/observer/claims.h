@@ -62,6 +62,7 @@ struct claim_rules {
   const char *step;       // of the replay
   int64_t patience_ms;    // a shorter condition is not worth a line
   const char *past;       // the sentence with which a replay names this fault among the circumstances of its story
+  bool in_terminal;       // a terminal adds its `remainingMs`, which would soon be outdated on a page
   // The remaining columns are for the claim log.
   enum claim_keeping keeping;
   const char *end_record;          // the kind of the witness's record that dates the end
@@ -115,6 +116,8 @@ static inline const char *claim_kind_name(enum claim_kind kind) {
 // Each returns NULL if there is nothing to say. The text contains names that clients have chosen.
 const char *claim_text(struct arena *a, const struct claim *c);
 const char *claim_full_text(struct arena *a, const struct claim *c); // with the detail and the remedy
+// Returns the command line of the claim's `repair`, or NULL if it has none or if a timer ends it.
+const char *claim_repair_command(struct arena *a, const struct claim *c);
 // Returns the phrase `key` of a table in claims.def, filled with the values.
 const char *claim_phrase(struct arena *a, const char *table, const char *key, const bson_t *values);
 // Returns the fields of the claim's event in `watch --json`.

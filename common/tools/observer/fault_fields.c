@@ -46,6 +46,8 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
                                        "uninitiated",
                                        "syncNeedsMB",
                                        "balancerObstacles",
+                                       "linkDelays",
+                                       "delayedLinks",
                                        "halt"};
   faults_copy_own(faults, to);
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) fault_copy(faults, fields[i], to);

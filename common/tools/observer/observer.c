@@ -7,6 +7,7 @@
 #include "common/net/security/security.h"
 #include "common/service/faults/holds.h"
 #include "common/tools/control/problems.h"
+#include "common/tools/observer/claims_regions.h"
 
 enum { CLOCK_ERROR_MS = 20 }; // another reader can put the launcher's records slightly later
 
@@ -69,7 +70,8 @@ void observer_publish_claims(struct observer *o) {
   if (!o->log || !claim_log_current(o->log)) return;
   struct claims changes = claim_log_take(o->log, a, loop_now_ms(o->loop));
   const struct claims *current = claim_log_current(o->log);
-  bson_t *fields = ARENA_BCON(a, "now", BCON_ARRAY(json_array(a, claims_merge(a, current, IN_ROW))));
+  struct claims folded = claims_fold_regions(a, o->evidence, current);
+  bson_t *fields = ARENA_BCON(a, "now", BCON_ARRAY(json_array(a, claims_merge(a, &folded, IN_ROW))));
   for (size_t i = 0; i < current->n; i++)
     if (claim_rules[current->items[i]->kind].place == IN_SUMMARY)
       BSON_APPEND_UTF8(fields, "summary", claim_text(a, current->items[i]));

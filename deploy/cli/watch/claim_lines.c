@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/tools/observer/claims_regions.h"
 #include "deploy/cli/text.h"
 
 static void print_overview(struct arena *a, const struct claim_lines *l) {
@@ -35,6 +36,9 @@ static void print_claim(struct arena *a, const struct claim_lines *l, const stru
   const char *text = (c->kind == CLAIM_ELECTED ? claim_text : claim_full_text)(a, c), *event = rules->event;
   int64_t at_ms = c->when.latest_ms + l->evidence->clock_offset_ms;
   if (!text || !event || c->is_update || (rules->ending == ENDS_NEVER && at_ms < l->began_ms)) return;
+  if (claim_is_folded(c) && !l->out->json) return;
+  const char *repair = claim_repair_command(a, c);
+  if (repair) text = join_sentences(a, text, claim_phrase(a, "terminal", "repair", doc_of_str(a, "command", repair)));
   if (!strcmp(event, "member") && c->witness->is_router) event = "router";
   if (c->is_old && rules->ending == ENDS_WITH_STATE)
     text = join_sentences(a, text, "It was already in this state when watch began.");
@@ -56,6 +60,6 @@ void claim_lines_print(struct claim_lines *l, int64_t now_ms) {
   struct claims due = claim_log_take(l->log, a, now_ms);
   for (size_t i = 0; i < due.n; i++) print_claim(a, l, due.items[i]);
   for (size_t i = 0; l->record && i < due.n; i++)
-    run_record_claim(l->record, due.items[i], l->evidence->clock_offset_ms);
+    if (due.items[i]->kind != CLAIM_REGION) run_record_claim(l->record, due.items[i], l->evidence->clock_offset_ms);
   if (l->record) run_record_evidence(l->record, l->evidence, clock_wall_ms());
 }

@@ -5,8 +5,10 @@
 #include <time.h>
 
 #include "common/base/clock.h"
+#include "common/tools/control/link_report.h"
 #include "common/tools/control/process_advice.h"
 #include "common/tools/control/user_commands.h"
+#include "common/tools/observer/claims_regions.h"
 #include "common/tools/observer/fault_fields.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/output.h"
@@ -38,7 +40,8 @@ static const bson_t *set_row(struct arena *a, const struct daemon_state *member,
   health_append(a, health, row);
   for (size_t i = 0; i < claims->n; i++) {
     const struct claim *c = claims->items[i];
-    if (claim_rules[c->kind].place == IN_SET_TEXT && !strcmp(doc_str(c->values, "set", ""), member->set))
+    if (claim_rules[c->kind].place == IN_SET_TEXT && !claim_is_folded(c) &&
+        !strcmp(doc_str(c->values, "set", ""), member->set))
       text = join_sentences(a, text, claim_full_text(a, c));
   }
   if (text) BSON_APPEND_UTF8(row, "text", text);
@@ -60,6 +63,7 @@ static bool note_routers(struct arena *a, const struct evidence *e, const struct
   }
   for (size_t i = 0; i < claims->n; i++) {
     const struct claim *c = claims->items[i];
+    if (claim_is_folded(c)) continue;
     if (c->kind == CLAIM_CLIENT_CUT && c->witness->is_router) bson_array_add_str(notes, claim_text(a, c));
     if (c->kind == CLAIM_UNRESPONSIVE && c->witness->is_router && e->observer)
       bson_array_add_str(notes, arena_printf(a, "%s It is unknown whether clients reach it.", claim_text(a, c)));
@@ -74,8 +78,17 @@ static bool note_routers(struct arena *a, const struct evidence *e, const struct
   return any_runs;
 }
 
+static void append_values(struct arena *a, const struct claims *claims, enum claim_kind kind, const char *field,
+                          bson_t *status) {
+  struct bson_array rows = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < claims->n; i++)
+    if (claims->items[i]->kind == kind) bson_array_add(&rows, claim_fields(a, claims->items[i]));
+  if (rows.n) BSON_APPEND_ARRAY(status, field, rows.bson);
+}
+
 bool status_append_claims(struct arena *a, const struct evidence *e, struct bson_array *notes, bson_t *status) {
-  struct claims derived = claims_derive(a, e), claims = claims_merge(a, &derived, IN_ROW);
+  struct claims derived = claims_derive(a, e), folded = claims_fold_regions(a, e, &derived);
+  struct claims claims = claims_merge(a, &folded, IN_ROW);
   struct bson_array sets = {.bson = arena_bson(a)}, commands = {.bson = arena_bson(a)};
   bool is_known = !evidence_is_blind(e), healthy = is_known;
   const bson_t *hold = evidence_hold(a, e);
@@ -89,6 +102,8 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
   }
   for (size_t i = 0; i < claims.n; i++) {
     const struct claim *c = claims.items[i];
+    if (claim_is_folded(c)) continue;
+    if ((command = claim_repair_command(a, c))) bson_array_add_str(&commands, command);
     if (c->kind == CLAIM_UNREACHABLE && !c->witness->row && !doc_has(c->values, "timed"))
       bson_array_add_str(notes, claim_phrase(a, "note", "unreachable", c->values));
     bool is_lasting_cut = c->kind == CLAIM_CUT && bson_empty(evidence_timers(a, e, c->witness));
@@ -103,6 +118,8 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
   BCON_APPEND(status, "sets", BCON_ARRAY(sets.bson), "mode", BCON_UTF8(roster_mode(evidence_roster(a, e, NULL))));
   if (notes->n) BSON_APPEND_ARRAY(status, "notes", notes->bson);
   if (commands.n) BSON_APPEND_ARRAY(status, "commands", commands.bson);
+  append_values(a, &claims, CLAIM_REGION, "regionFaults", status);
+  append_values(a, &claims, CLAIM_LINK_DELAY, "linkDelays", status);
   if (is_known && !bson_empty(hold)) BSON_APPEND_DOCUMENT(status, "hold", hold);
   if (is_known) fault_copy(e->problems, "problems", status);
   return healthy;
@@ -110,12 +127,25 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
 
 // --- the table ---
 
-static void add_cuts(struct arena *a, const bson_t *row, struct buf *to) {
+// Returns true if a sentence about a region covers the row's cut from `peer`. With `timer`, it must also give its end.
+static bool is_of_region(const bson_t *status, const bson_t *row, const char *peer, bool timer) {
+  const char *name = doc_str(row, "name", "");
+  bson_t f;
+  for (struct array_reader r = array_at(status, "regionFaults"); array_next_doc(&r, &f);) {
+    bool is_near = link_report_lists(&f, "names", name) && link_report_lists(&f, "peers", peer);
+    bool is_far = link_report_lists(&f, "peers", name) && link_report_lists(&f, "names", peer);
+    if ((is_near || is_far) && (!timer || doc_has(&f, "remainingMs"))) return true;
+  }
+  return false;
+}
+
+static void add_cuts(struct arena *a, const bson_t *status, const bson_t *row, struct buf *to) {
   struct bson_array untimed = {.bson = arena_bson(a)};
   const char *peer;
   bson_t one, timer, cut;
   for (struct array_reader r = array_at(row, "cutFrom"); array_next_str(&r, &peer);)
-    if (!array_find_doc(row, "timers", "from", peer, &timer)) bson_array_add_str(&untimed, peer);
+    if (!array_find_doc(row, "timers", "from", peer, &timer) && !is_of_region(status, row, peer, false))
+      bson_array_add_str(&untimed, peer);
   if (untimed.n) buf_printf(to, "; cut from %s", list_text(a, untimed.bson));
   for (struct array_reader r = array_at(row, "clientCuts"); array_next_doc(&r, &one);) {
     buf_printf(to, "; cut from %s (%s)", client_cut_peer(a, &one),
@@ -124,21 +154,21 @@ static void add_cuts(struct arena *a, const bson_t *row, struct buf *to) {
       buf_printf(to, " ends in %s", duration_text(a, doc_i64(&timer, "remainingMs", 0)));
   }
   for (struct array_reader r = array_at(row, "timers"); array_next_doc(&r, &timer);) {
-    bool is_shown = false;
+    bool is_shown = is_of_region(status, row, doc_str(&timer, "from", ""), true);
     for (struct array_reader cuts = array_at(row, "clientCuts"); array_next_doc(&cuts, &cut);)
       is_shown |= !strcmp(client_cut_peer(a, &cut), doc_str(&timer, "from", ""));
     if (!is_shown) buf_printf(to, "; %s", claim_phrase(a, "row", "timer", &timer));
   }
 }
 
-static const char *remarks_of(struct arena *a, const bson_t *row, bool is_external) {
+static const char *remarks_of(struct arena *a, const bson_t *status, const bson_t *row, bool is_external) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   const char *remarks = claim_phrase(a, "row", "remarks", row);
   bson_t one;
   if (doc_i64(row, "pid", 0)) buf_printf(&text, "; pid %lld", (long long)doc_i64(row, "pid", 0));
   buf_printf(&text, "%s%s", is_external ? "; not started by the launcher" : "", remarks ? remarks : "");
   if (doc_doc(row, "failCommand", &one)) buf_printf(&text, "; failCommand for %s", fail_command_text(a, &one));
-  add_cuts(a, row, &text);
+  add_cuts(a, status, row, &text);
   return text.len ? arena_strdup(a, buf_str(&text) + strlen("; ")) : "";
 }
 
@@ -175,7 +205,8 @@ static void print_rows(struct arena *a, const bson_t *status) {
   for (int pass = 0; pass < 4; pass++) { // The first two measure the columns.
     for (struct array_reader r = array_at(status, lists[pass % 2]); array_next_doc(&r, &row);) {
       const char *name = doc_str(&row, pass % 2 ? "set" : "name", ""), *host = doc_str(&row, "host", "");
-      const char *remarks = remarks_of(a, &row, pass % 2), *set = doc_str(&row, "replicaSet", doc_str(&row, "set", ""));
+      const char *remarks = remarks_of(a, status, &row, pass % 2),
+                 *set = doc_str(&row, "replicaSet", doc_str(&row, "set", ""));
       // Under Compose and Helm, a name need not reveal its set.
       if (!doc_has(status, "data") && strncmp(name, set, strlen(set)) != 0)
         name = arena_printf(a, "%s (%s)", name, set);

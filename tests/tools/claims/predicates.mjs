@@ -100,6 +100,12 @@ export const CONDITIONS = {
   route: (now, { name, peer }) => !areLinked(now.of(name), now.of(peer)) || (now.truth.isPunctual ? false : undefined),
   delay: (now, { names, delayMs }) => each(now, names, d => d.delayMs > 0 && (!delayMs || d.delayMs === delayMs)),
   lag: (now, { names, lagMs }) => each(now, names, d => d.lagMs > 0 && (!lagMs || d.lagMs === lagMs)),
+  'link delay': (now, { what, from, delayMs }) => now.all.some(d => d.linkDelays?.some(rule => rule.what === what && rule.from === from && (!delayMs || rule.ms === delayMs))) || undefined,
+  // The end of an absence says that every daemon is back, and each other claim says that every daemon has the fault.
+  region(now, { fault, names, peers }) {
+    const answers = names.map(name => CONDITIONS[{ silent: 'unreachable', absence: 'unreachable' }[fault] ?? fault]?.(now, { name, peers }));
+    return fault === 'absence' ? not(answers.map(not).reduce(both)) : answers.reduce(both);
+  },
   stall: (now, { name }) => !!now.of(name).stalled,
   lock: (now, { name }) => !!now.of(name).fsyncLocked,
   'fail point': (now, { name }) => !!now.of(name).failCommand,
