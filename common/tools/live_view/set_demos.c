@@ -5,6 +5,7 @@
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/control/health.h"
 #include "common/tools/live_view/stock_demos.h"
+#include "common/tools/observer/claims_regions.h"
 
 enum {
   SURVEY_MS = 15000,
@@ -21,10 +22,13 @@ struct set_demo {
 
 // --- preconditions ---
 
-static struct set_health judge_without(struct arena *a, const struct stage *s, const struct daemon_state *primary) {
+// Judges the set without its primary, and without the members in `region` unless that is NULL.
+static struct set_health judge_without(struct arena *a, const struct stage *s, const struct daemon_state *primary,
+                                       const char *region) {
   struct roster *r = evidence_roster(a, s->observer->evidence, primary->set);
   for (size_t i = 0; i < r->all.n; i++) {
-    if (r->all.items[i]->source != primary) continue;
+    const struct daemon_state *d = r->all.items[i]->source;
+    if (d != primary && (!region || d->region != region)) continue;
     r->all.items[i]->state = DAEMON_KILLED;
     r->all.items[i]->responds = false;
   }
@@ -41,7 +45,7 @@ static struct set_health judge_without(struct arena *a, const struct stage *s, c
 // A healthy set of one or two voters cannot fail over. The demonstration then shows an outage.
 [[nodiscard]] static bool check_pause(struct arena *a, const struct stage *s, const struct daemon_state *primary,
                                       struct error *err) {
-  struct set_health v = judge_without(a, s, primary);
+  struct set_health v = judge_without(a, s, primary, NULL);
   return v.can_elect || (v.voters < 3 && v.missing.n == 1) || fail_without_successor(primary, err);
 }
 
@@ -71,7 +75,35 @@ static struct set_health judge_without(struct arena *a, const struct stage *s, c
 [[nodiscard]] static bool check_rollback(struct arena *a, const struct stage *s, const struct daemon_state *primary,
                                          struct error *err) {
   return check_lag(a, s, primary, err) &&
-         (judge_without(a, s, primary).can_elect || fail_without_successor(primary, err));
+         (judge_without(a, s, primary, NULL).can_elect || fail_without_successor(primary, err));
+}
+
+static bool has_cut_link(const struct evidence *e, const char *region) {
+  for (size_t i = 0; i < e->n; i++)
+    for (size_t k = 0; e->daemons[i]->region == region && k < e->n; k++)
+      if (daemons_are_cut(e->daemons[i], e->daemons[k])) return true;
+  return false;
+}
+
+[[nodiscard]] static bool check_region(struct arena *a, const struct stage *s, const struct daemon_state *primary,
+                                       struct error *err) {
+  const char *region = primary->region;
+  if (!evidence_has_regions(s->observer->evidence))
+    return error_set(err, ERR_IllegalOperation, "This cluster has no regions. %s",
+                     runs_in_container() && !stage_is_launched(s, primary) && !runs_in_pod()
+                         ? "Add REGIONS=us,eu,ap to the file .env, and start the cluster again."
+                         : "Start one with `shardlet up --members 3 --regions us,eu,ap`");
+  if (!region) return error_set(err, ERR_IllegalOperation, "The primary %s has no tag \"region\".", primary->name);
+  if (has_cut_link(s->observer->evidence, region))
+    return error_set(
+        err, ERR_IllegalOperation,
+        "The region %s has cut links. A demonstration never repairs your own faults, so repair them first.", region);
+  if (!judge_without(a, s, primary, NULL).can_elect) return fail_without_successor(primary, err);
+  return judge_without(a, s, primary, region).can_elect ||
+         error_set(err, ERR_IllegalOperation,
+                   "The members of %s outside the region %s could not elect a primary. A set survives the loss of any "
+                   "region only if it is spread over three.",
+                   primary->set, region);
 }
 
 // Returns the primary, or NULL if the set does not allow the demonstration.
@@ -171,14 +203,32 @@ static bool serves(const struct daemon_state *d) {
   return fail_primary(op, s, "pause", primary, err);
 }
 
+// Unlike a kill, a cut also leaves this page's router running if it is in the region.
+[[nodiscard]] static bool play_region(struct operation *op, const struct stage *s, const struct daemon_state *primary,
+                                      struct error *err) {
+  const char *set = primary->set;
+  stage_tell_progress(s, set, "Starting the writer");
+  if (!s->start_writer(op, s->ctx, set, err)) return false;
+  int64_t for_ms = stage_outage_ms(op, s, primary) + 2L * NOTICE_MS;
+  primary = suitable_primary(s, set_demo_find("region"), set, err);
+  if (!primary) return false;
+  stage_tell_progress(
+      s, set,
+      arena_printf(op->arena, "The region %s returns after %lld s", primary->region, (long long)(for_ms + 500) / 1000));
+  const char *target = arena_printf(op->arena, "region:%s", primary->region);
+  bson_t *command = ARENA_BCON(op->arena, "shardletFault", "cut", "what", BCON_UTF8(target), "for", BCON_INT64(for_ms));
+  int64_t end_ms = loop_now_ms(op->loop) + for_ms + NOTICE_MS;
+  return s->run_fault(op, s->ctx, primary, command, err) &&
+         op_sleep(op, BSON_MAX(end_ms - loop_now_ms(op->loop), 0), err) && stage_await_recovery(op, s, NULL, err);
+}
+
 // --- running a demonstration ---
 
 const struct set_demo *set_demo_find(const char *name) {
   static const struct set_demo demos[] = {
-      {"kill", check_kill, play_kill},
-      {"pause", check_pause, play_pause},
-      {"lag", check_lag, stock_demo_lag},
-      {"rollback", check_rollback, stock_demo_rollback},
+      {"kill", check_kill, play_kill},       {"pause", check_pause, play_pause},
+      {"lag", check_lag, stock_demo_lag},    {"rollback", check_rollback, stock_demo_rollback},
+      {"region", check_region, play_region},
   };
   for (size_t i = 0; i < sizeof demos / sizeof *demos; i++)
     if (!strcmp(demos[i].name, name)) return &demos[i];

@@ -1,4 +1,4 @@
-// The demonstrations of the replica set view: "kill", "pause", "lag" and "rollback".
+// The demonstrations of the replica set view: "kill", "pause", "lag", "rollback" and "region".
 #ifndef SHARDLET_LIVE_VIEW_SET_DEMOS_H
 #define SHARDLET_LIVE_VIEW_SET_DEMOS_H
 

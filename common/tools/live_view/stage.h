@@ -18,7 +18,7 @@ struct stage {
   struct web *web;
   struct observer *observer;
   void *ctx;
-  // Runs a command shardletFault. If possible, it uses a daemon that outlasts a fault of `target`.
+  // Runs a command shardletFault. If possible, it uses a daemon that outlasts a fault of `target` and of its region.
   bool (*run_fault)(struct operation *op, void *ctx, const struct daemon_state *target, const bson_t *command,
                     struct error *err);
   // Starts the page's writer, and waits for a limited time until the set has acknowledged some inserts.

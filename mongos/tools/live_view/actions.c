@@ -4,6 +4,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/faults/faults.h"
+#include "common/tools/live_view/region_faults.h"
 #include "mongos/tools/live_view/internal.h"
 
 static const char *const launcher_actions[] = {"kill", "pause", "continue", "cut", "join", "revive", "stall"};
@@ -55,6 +56,29 @@ static bool is_available(const char *action) {
   return true;
 }
 
+struct region_fault {
+  struct view *view;
+  bson_t *command;
+};
+
+static void run_region_fault(struct operation *op, void *arg) {
+  struct region_fault *f = arg;
+  region_fault_run(op, &f->view->stage, f->command);
+  bson_destroy(f->command);
+  free(f);
+}
+
+[[nodiscard]] static bool start_region_fault(struct view *v, const bson_t *order, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
+  const bson_t *command = region_fault_command(a, &v->stage, order, err);
+  if (!command) return false;
+  struct region_fault *f = object_new(sizeof *f);
+  *f = (struct region_fault){v, bson_copy(command)};
+  (void)operation_start(v->rt->loop, "viewFault", run_region_fault, f);
+  return true;
+}
+
 bool view_act(struct view *v, const bson_t *order, struct error *err) {
   const char *what = doc_str(order, "do", "");
   if (!strcmp(what, "choose")) {
@@ -85,6 +109,7 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     v->walk_request = !strcmp(what, "next") ? WALK_NEXT : WALK_FINISH;
     return true;
   }
+  if (!strcmp(what, "fault")) return start_region_fault(v, order, err);
   if (is_launcher_action(what)) return start_fault(v, what, order, err);
   return error_set(err, ERR_BadValue, "Unknown action: %s", what);
 }

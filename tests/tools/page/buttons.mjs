@@ -7,7 +7,7 @@ import { until } from '../../support/wait.mjs';
 import { counts, demoHasEnded, open, page, press, says, snap, textOf } from './browser.mjs';
 
 const rounds = Number(process.env.ROUNDS ?? 1), random = randomNumbers(seed());
-const inSetView = /^(Kill|Pause|Lag|Cut off) /;
+const inSetView = /^(Kill|Pause|Lag|Cut off|Lose) /;
 let cluster;
 
 const shuffled = list => list.map(item => [random(), item]).sort(([a], [b]) => a - b).map(([, item]) => item);
@@ -27,8 +27,8 @@ async function snapBoth(name) {
 
 async function play(name) {
   const began = Date.now();
-  // A short demonstration can end between two frames, so the buttons need not be disabled at any time.
-  await Promise.all([page.waitForResponse(response => response.request().postData()?.includes('"demo"')), press(name)]);
+  // A short demonstration can end between two frames, so the buttons need not be disabled at any time. The page can leave before the reply.
+  await Promise.all([page.waitForRequest(request => request.postData()?.includes('"demo"')), press(name)]);
   if (name.startsWith('Step through')) {
     await says('#why', 'Step 1 of');
     await snapBoth(`${name} held`);
@@ -53,18 +53,18 @@ async function pressAll(expectedButtons, userFaults) {
   }
 }
 
-const mode = { members: 3, rollbacks: true, failoverTime: '3s', waitsForElections: true };
+const mode = { members: 3, regions: 'us,eu,ap', rollbacks: true, failoverTime: '3s', waitsForElections: true };
 
 const usualWindow = page.viewportSize();
 export const stop = () => page.setViewportSize(usualWindow).then(() => cluster.stop());
 
 export const steps = {
   'the buttons of a plain set work in any order': async () => {
-    cluster = await launchCluster({ ...mode, shards: 0, members: 5 });
+    cluster = await launchCluster({ ...mode, shards: 0, members: 5, regions: 'us,eu,ap,af,sa' });
     const { name } = (await cluster.status()).find(m => m.state === 'secondary');
     await cluster.kill(name);
     await open(cluster.port + 5);
-    await pressAll(4, [`${name} killed`]);
+    await pressAll(5, [`${name} killed`]);
     await page.goto('about:blank');
     await cluster.stop();
   },
@@ -74,6 +74,6 @@ export const steps = {
     await cluster.kill(name);
     await open(cluster.port);
     await says('#what', `${name} was killed`);
-    await pressAll(18, [`${name} killed`]);
+    await pressAll(19, [`${name} killed`]);
   },
 };

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { entriesOf } from '../../../common/tools/live_view/page/members.js';
+import { linksOf, regionsOf } from '../../../common/tools/live_view/page/region_links.js';
 import { repairsOf } from '../../../common/tools/live_view/page/repairs.js';
 import { History, migratingElsewhere } from '../../../common/tools/live_view/page/state.js';
 import { abbreviations, daemonsOf, outageOf } from '../../../common/tools/live_view/page/words.js';
@@ -105,4 +106,16 @@ test('a collection was sharded only if the command has ended', () => {
 test('the label of a narrow chunk keeps the part in which its bounds differ', () => {
   const shortest = (...bounds) => abbreviations(...bounds).at(-2);
   assert.deepEqual([shortest('"acme", 2024-01-01', '"globex", 2023-01-01'), shortest('"acme-corp", 2024-01-01', '"acme-corp", 2025-01-01')], ['"acme", …', '… 2024-01…']);
+});
+
+test('a link between regions is called cut or slow only as far as all of its connections are', () => {
+  const inRegion = (letter, more) => ['sh1', 'sh2'].map(set => probe(set, letter, 'secondary', { region: letter, ...more }));
+  const labels = (...events) => {
+    const { moment } = pageAfter(...inRegion('a'), ...inRegion('b'), ...events);
+    return linksOf(moment, regionsOf(moment)).map(link => link.label).join();
+  };
+  const far = ['shardlet-sh1b', 'shardlet-sh2b'], cut = set => claim('cut', { name: `shardlet-${set}a`, peers: far });
+  const delayed = peers => inRegion('a', { delayedLinks: peers.map(peer => ({ peer: `${peer}:27017`, ms: 80 })) });
+  assert.deepEqual([labels(), labels(claims(cut('sh1'))), labels(claims(cut('sh1'), cut('sh2')))], ['', 'partly cut', 'cut']);
+  assert.deepEqual([labels(...delayed(far)), labels(...delayed(far.slice(1)))], ['80 ms', 'up to 80 ms']);
 });

@@ -75,5 +75,5 @@ export function demoAdvice(moment, name) {
   if (usesBalancer(name)) return balancerAdvice(moment);
   if (moment.hello.actions.length) return null;
   if (name === 'kill' || name === 'pause') return primaryAdvice(moment, shardsOf(moment)[0] ?? 'The cluster', name);
-  return ['bulk', 'secondary', 'lag', 'rollback'].includes(name) || name.startsWith('walk-') ? faultsOffAdvice(moment) : null;
+  return ['bulk', 'secondary', 'lag', 'rollback', 'region'].includes(name) || name.startsWith('walk-') ? faultsOffAdvice(moment) : null;
 }

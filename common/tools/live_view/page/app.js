@@ -5,6 +5,7 @@ import { demoAdvice, primaryAdvice, usesBalancer } from './advice.js';
 import { drawCaptions, drawLesson } from './cards.js';
 import { drawChart } from './chart.js';
 import { drawChunkDetails, selectChunk, selectedChunk } from './chunk_details.js';
+import { stated } from './claims.js';
 import { CollectionChoice } from './collection_choice.js';
 import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
@@ -227,7 +228,7 @@ function showTable(c) {
 function showHeadline(scene) {
   const { lostSince, silent } = connection;
   const [what, why] = lostSince ? lostSentence(history.moment(Infinity), Date.now() - lostSince, silent) : headline(scene);
-  const listed = time.live ? [] : scene.moment.claims.slice(0, mostFaults).map(c => c.text ?? '').filter(text => !text.startsWith(what)); // "Now" has the present ones
+  const listed = time.live ? [] : stated(scene.moment.claims).slice(0, mostFaults).map(c => c.text ?? '').filter(text => !text.startsWith(what)); // "Now" has the present ones
   renew($('what'), what, () => explained(what));
   renew($('why'), why, () => withCommands(why, explained));
   renew($('faults'), listed, () => listed.map(text => element('li', text)));

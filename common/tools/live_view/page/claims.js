@@ -12,10 +12,14 @@
  * @property {string} [past] Only a fault that can explain a failover or an outage has this sentence for a replay.
  * @property {string[]} [commands]
  * @property {boolean} bad
+ * @property {boolean} [folded] A claim about a region stands for it, so its sentence is not shown.
  * @property {string} [step] of the replay
  * @property {Record<string, any>} values
  */
 /** @typedef {[headline: string, explanation: string]} Sentence */
+
+/** Returns the claims whose sentences are shown. @template {Claim} T @param {T[]} claims */
+export const stated = claims => claims.filter(c => !c.folded);
 
 /** Joins the texts that are present. @param {(string | false | undefined)[]} texts */
 export const joined = (...texts) => texts.filter(Boolean).join(' ');

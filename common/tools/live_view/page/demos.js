@@ -4,14 +4,14 @@ import { $, button, element, say } from './dom.js';
 
 const featured = { kill: 'Kill a primary', old: 'Make a router stale' };
 const groups = {
-  Failures: { pause: 'Pause a primary', lag: 'Lag the secondaries', rollback: 'Cut off a primary', secondary: 'Restart a secondary' },
+  Failures: { pause: 'Pause a primary', lag: 'Lag the secondaries', rollback: 'Cut off a primary', secondary: 'Restart a secondary', region: 'Lose a region' },
   Routing: { key: 'Find by key', range: 'Find a range', all: 'Find without key', bulk: 'Bulk inserts' },
   Chunks: { fill: 'Split a chunk', move: 'Migrate a chunk', balancer: 'Balance a collection', jumbo: 'Jumbo chunk' },
   'Shard keys': { increasing: 'Increasing key', hashed: 'Hashed key' },
   'Step by step': { 'walk-migration': 'Step through a migration', 'walk-commit': 'Step through a commit' },
 };
 
-const ofPlainSet = { kill: 'Kill the primary', pause: 'Pause the primary', lag: 'Lag the secondaries', rollback: 'Cut off the primary' };
+const ofPlainSet = { kill: 'Kill the primary', pause: 'Pause the primary', lag: 'Lag the secondaries', rollback: 'Cut off the primary', region: 'Lose a region' };
 /** @type {Record<string, string>} */
 const titles = Object.assign({}, featured, ...Object.values(groups));
 /** The usual durations of the long demonstrations, in seconds. @type {Record<string, number | undefined>} */

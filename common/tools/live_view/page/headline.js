@@ -1,6 +1,6 @@
 // Selects and writes the headline that explains the current picture.
 import { repairAdvice, usesBalancer } from './advice.js';
-import { sentenceOf } from './claims.js';
+import { sentenceOf, stated } from './claims.js';
 import { isSetDemo } from './demos.js';
 import { callText } from './routes.js';
 import { isOfUser, seriesGapMs } from './state.js';
@@ -122,7 +122,7 @@ const recentRollback = ({ rollback, at, moment }) => (rollback && rollback.at > 
 
 /** @param {Scene} scene @returns {Sentence} */
 export function headline(scene) {
-  const { moment } = scene, grave = moment.claims.find(c => graveKinds.includes(c.kind)), other = moment.claims[0] ?? recentRollback(scene);
+  const { moment } = scene, claims = stated(moment.claims), grave = claims.find(c => graveKinds.includes(c.kind)), other = claims[0] ?? recentRollback(scene);
   return moment.narration ?? (grave && sentenceOf(grave)) ?? activitySentence(scene) ?? (other && sentenceOf(other)) ?? calmSentence(scene);
 }
 

@@ -7,7 +7,7 @@ import { daemonsOf, membersOf, primaryOf, setViewUrl, shardsOf } from './words.j
 /** @import { Collection, Moment, RouterMap } from './state.js' */
 /**
  * @typedef {[text: string, bad: boolean]} Note
- * @typedef {{name: string, role: string, notes: Note[]}} Label
+ * @typedef {{name: string, role: string, notes: Note[], region?: string}} Label
  * @typedef {{kind: 'config' | 'router' | 'shard', id: string, title: string, notes: Note[], labels: Label[]}} Entry
  * @typedef {{kind: string, id: string, y: number, h: number}} Band The place of an entry, in pixels from the top of the map.
  */
@@ -31,8 +31,10 @@ const claimNotes = {
 function labelOf(moment, d, details) {
   /** @type {Note[]} */
   const notes = [[d.own && d.role === 'router' ? 'this router' : d.role, isAway(d.role)], ...details];
-  for (const note of new Set(claimsAbout(moment, d).flatMap(c => claimNotes[c.kind] ?? []))) notes.push([note, true]);
-  return { name: d.name, role: d.role, notes };
+  // The cut of a region marks only its own daemons.
+  const kinds = claimsAbout(moment, d).filter(c => !c.folded).map(c => (c.kind === 'region' ? c.values.fault : c.kind));
+  for (const note of new Set(kinds.flatMap(kind => claimNotes[kind] ?? []))) notes.push([note, true]);
+  return { name: d.name, role: d.role, notes, region: d.region };
 }
 
 /** @param {Moment} moment @param {Member} m */
@@ -76,12 +78,13 @@ export function entriesOf(moment, c) {
 }
 
 /** @param {Label} label */
-export function daemonButton({ name, role, notes }) {
+export function daemonButton({ name, role, notes, region }) {
   const b = element('button', '', `member ${role.replace(' ', '-')}${notes.some(([, bad]) => bad) ? ' bad' : ''}`), state = element('small');
   b.dataset.member = b.dataset.focus = name;
-  b.title = `${name}: ${notes.map(([text]) => text).join(', ')}`; // a narrow window shows only the mark and a short name
+  b.title = `${name}${region ? ` in ${region}` : ''}: ${notes.map(([text]) => text).join(', ')}`; // a narrow window shows only the mark and a short name
   b.ariaHasPopup = 'menu';
   b.innerHTML = `<svg viewBox="0 0 15 15" aria-hidden="true">${marks[role] ?? marks.other}</svg>`;
+  if (region) state.append(element('i', region, 'region'));
   notes.forEach(([text, bad], i) => state.append(i ? ', ' : '', element('span', text, bad ? 'bad' : '')));
   const shown = element('span', name, 'name');
   shown.dataset.short = name.replace(/^shardlet-|^.*(?=:)/, '');
@@ -133,6 +136,7 @@ function chooseLayout(entries, daemons) {
   const columns = fits(n => 14 * Math.max(2, n) + 6) ? 1 : Math.min(3, Math.max(1, ...entries.map(e => e.labels.length)));
   classList.toggle('compact', compact);
   classList.toggle('single', columns === 1);
+  style.setProperty('--region', `${Math.min(12, Math.max(0, ...daemons.map(d => (d.region ? d.region.length + 2 : 0)))) * 7}px`);
   style.setProperty('--columns', String(columns));
   style.setProperty('--name', `${Math.min(24, Math.max(5, ...daemons.map(d => d.name.length))) * 0.55 + 0.6}em`);
 }

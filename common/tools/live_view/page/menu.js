@@ -1,5 +1,6 @@
 // The menu of a member or a router.
 import { faultsOffAdvice, processCommand } from './advice.js';
+import { stated } from './claims.js';
 import { claimsAbout, isAway } from './daemons.js';
 import { button, element, withCommands } from './dom.js';
 import { actionNames, canAct, repairsOf } from './repairs.js';
@@ -48,7 +49,11 @@ function itemsOf(state, d, act) {
  * @param {((action: string, d: Daemon) => void) | null} act null during a replay
  */
 export function openMenu(menu, beside, state, d, act) {
-  const facts = [d.router ?? d.host, d.role, ...claimsAbout(state, d).map(c => c.text)];
+  const facts = [
+    d.router ?? d.host,
+    d.region ? `${d.role} in the region ${d.region}` : d.role,
+    ...stated(claimsAbout(state, d)).map(c => c.text),
+  ];
   const items = act ? itemsOf(state, d, act) : [element('small', 'Click “Back to live” to act on it.')];
   menu.replaceChildren(element('b', d.name), element('small', facts.join('\n')), ...items);
   menu.hidden = false;

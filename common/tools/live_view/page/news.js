@@ -78,7 +78,7 @@ const repeatMs = 10000;
 
 /** @param {Claim} claim @returns {News} */
 function lineOf(claim) {
-  const { id, state, kind, at, text, detail, bad, values } = claim, mark = joined(values.name ?? values.set, kind);
+  const { id, state, kind, at, text, detail, bad, values } = claim, mark = kind === 'region' ? `region ${values.region} ${values.fault}` : joined(values.name ?? values.set, kind);
   return { id: `${id} ${state}`, at, text: joined(text, kind === 'elected' && detail), mark: state === 'holds' ? mark : '', bad, claim, story: storyOf(claim) };
 }
 
@@ -90,7 +90,7 @@ export function newsOf(before, after, e, history) {
   /** @param {string} text @param {string} mark @param {boolean} [bad] @returns {News[]} */
   const add = (text, mark, bad = false) => [{ id: `${e.type}-${e.at}`, at: e.time ?? e.at, text, mark, bad, ns: e.ns }];
   switch (e.type) {
-    case 'claims': return e.changes.filter((/** @type {Claim} */ c) => c.text && !c.step).map(lineOf);
+    case 'claims': return e.changes.filter((/** @type {Claim} */ c) => c.text && !c.step && !c.folded).map(lineOf);
     case 'writer':
       return before.writer && e.restarts > before.writer.restarts ? add('The writer’s counts were reset, because its collection was emptied, dropped or replaced.', 'counts reset') : [];
     case 'stale': {

@@ -79,3 +79,23 @@ export function repairsOf(state, claims) {
     );
   return [...new Map(all.map(repair => [`${repair.label} ${repair.daemon.name}`, repair])).values()];
 }
+
+/**
+ * Returns the repairs of regions and of delays between daemons. `covers` is true for the claims that a repair also ends.
+ * @param {Daemons} state @param {Claim[]} claims
+ * @returns {{label: string, request: Record<string, unknown>, covers: (c: Claim) => boolean}[]}
+ */
+export function groupRepairsOf(state, claims) {
+  return claims
+    .filter(c => c.values.repair && state.hello.actions?.length)
+    .map(({ kind, values: { repair, region, names = [], what, from } }) => {
+      const [name] = repair.split(' ');
+      const label = kind === 'region' ? `${actionNames[name]} the region ${region}` : `End the delay of ${what}`;
+      return {
+        label: from ? `${label} from ${from}` : label,
+        request: { do: 'fault', name, what: what ?? `region:${region}`, from },
+        covers: c =>
+          repairActions[c.kind] === name && [c.values.name, c.values.peers].flat().some(n => names.includes(n)),
+      };
+    });
+}

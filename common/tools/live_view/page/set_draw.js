@@ -126,6 +126,8 @@ export function drawLogs(logs, title, lanes, statuses, maxColumns, withRoles = f
   for (const row of rows) {
     const name = element('th', '', 'name'), status = statuses[row.host], text = lanes.find(lane => lane.id === row.host)?.name ?? row.host;
     name.append(svg('svg', { width: 18, height: 14, 'aria-hidden': 'true' }, symbolOf(6, 7, status.symbol)), Object.assign(element('span', text), { title: text }));
+    const region = lanes.find(lane => lane.id === row.host)?.region;
+    if (region) name.append(element('i', region, 'region'));
     if (withRoles) name.append(element('small', status.word, status.bad ? 'bad' : ''));
     const more = (extra?.rows[row.host] ?? []).map(value => element('td', value, value === '✓' ? 'extra yes' : 'extra'));
     table.appendChild(element('tr')).append(name, ...cellsOf(row.cells, focus, row), ...more);

@@ -1,6 +1,6 @@
 // The text of each step of a replay. It consists of the observer's claims and of fixed lessons without names or
 // numbers.
-import { joined } from './claims.js';
+import { joined, stated } from './claims.js';
 /** @import { Details } from './set_details.js' */
 /** @import { ClientRequest, TimedClaim } from './set_records.js' */
 /** @import { Passage, Step } from './set_scene.js' */
@@ -46,6 +46,8 @@ const notices = {
   vacancy: ['The members need a primary'],
 };
 
+const routersInRegions =
+  'A router in the lost region cannot use the new primary, so give your clients routers in several regions.';
 const discarding = 'It discards the entries that its successor lacks. Only w: 1 can have acknowledged those.';
 
 /** @type {Record<string, Passage>} */
@@ -81,6 +83,10 @@ const lessons = {
   'return started': ['A restarted member begins as a secondary.', discarding],
   'return resumed': ['A resumed primary can commit nothing, because the others know a later term.', discarding],
   return: ['A former primary can commit nothing.', discarding],
+  region: [
+    'A set survives the loss of a region if a majority is elsewhere.',
+    'With only two regions, one of them has at least half of the votes, so a set needs three.',
+  ],
 };
 
 /**
@@ -103,22 +109,37 @@ function textOf(claims, each = 1) {
 const claimsIn = ({ recording }, from, to) =>
   [...recording.claims.values()].filter(c => c.t >= from - 1 && c.t <= to + 1).sort((a, b) => a.t - b.t);
 
+/** Returns the claims about the faults that held during an episode. @param {Details} e */
+const faultsDuring = ({ recording, next, claim, heard, end }) =>
+  recording.faults.filter(f => f.from <= end && f.to > (next ? heard : claim.t)).map(f => f.claim);
+
 /** Returns the sentences about the members' absences and other faults during an episode. @param {Details} e */
 export function absencesText(e) {
-  const { recording, next, claim, heard, end, hosts } = e;
+  const { recording, next, hosts } = e;
   const isMember = (/** @type {string} */ name) => hosts.includes(recording.hostOf(name));
-  const faults = recording.faults
-    .filter(f => f.from <= end && f.to > (next ? heard : claim.t))
-    .map(f => f.claim)
-    .filter(({ values }) => values.peers?.some(isMember) ?? true);
+  const faults = stated(faultsDuring(e)).filter(({ values }) => values.peers?.some(isMember) ?? true);
+  const inRegions = faults.flatMap(c => (c.kind === 'region' && !c.values.peers ? c.values.names : []));
   // An election has its own claims about the members' states, which need no page to have been open.
-  const absent = next
-    ? claimsIn(e, -Infinity, Infinity).filter(c => c.kind === 'absent' && c.values.term === next.term)
-    : [];
+  const absent = claimsIn(e, -Infinity, Infinity).filter(
+    c => next && c.kind === 'absent' && c.values.term === next.term && !inRegions.includes(c.values.name),
+  );
   const others = faults.filter(c => !next || !c.values.state);
   // A member's later state replaces its earlier one.
   const latest = new Map(others.map(c => [c.values.state ? c.values.name : c.id, c.past]));
   return joined(...new Set([...absent.map(c => c.text), ...latest.values()]));
+}
+
+/** Returns the lesson of a failover whose former primary was in a lost region. @param {Details} e @returns {Passage[]} */
+export function regionLessons(e) {
+  const { recording, old, next } = e;
+  const has = (/** @type {string[]} */ names = [], host = '') => names.includes(recording.nameOf(host));
+  const lost = faultsDuring(e).find(
+    ({ kind, values: { names, peers } }) =>
+      kind === 'region' && has(names, old?.host) && (peers ? has(peers, next?.host) : next && !has(names, next.host)),
+  );
+  if (!lost) return [];
+  const [title, text] = lessons.region;
+  return [[title, recording.archive.isPlain ? text : `${text} ${routersInRegions}`]];
 }
 
 /** @param {Details} e @returns {Passage} */

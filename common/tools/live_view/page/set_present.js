@@ -49,7 +49,7 @@ export function presentOf(recording, state) {
     note: passages.log,
     hints: outage ? [] : [hosts.length === 1 ? passages.single : passages.cause, passages.records],
     facts: recording ? `${many(hosts.length, 'member')}${votes}, and a majority is ${majorityOf(voters)}` : '',
-    lanes: hosts.map(host => ({ id: host, name: recording?.nameOf(host) ?? host })),
+    lanes: hosts.flatMap(host => recording?.laneOf(host) ?? []),
     logs: recording ? liveLogs(recording, hosts, host => !!statuses[host].bad) : { members: [], from: 1 },
   };
 }

@@ -78,6 +78,9 @@ export class Recording {
   /** @param {string} host */
   nameOf(host) { return this.archive.nameOf(host) ?? this.probes.get(host)?.name ?? this.names.get(host) ?? host; }
 
+  /** @param {string} host */
+  laneOf(host) { return { id: host, name: this.nameOf(host), region: this.probes.get(host)?.region }; }
+
   /** Returns the members' settings at a time, or the nearest known ones. @param {number} t @returns {Record<string, any>[]} */
   configAt(t) {
     const newest = [...this.latest.values()].sort((a, b) => a.term - b.term || a.t - b.t).at(-1);
@@ -143,9 +146,11 @@ export class Recording {
 
   /** A fault ends when its claim is no longer listed, whatever has ended or replaced it. @param {Claim[]} holding @param {number} t @param {number} origin */
   noteFaults(holding, t, origin) {
-    const own = holding.filter(c => c.past && c.values.set === this.set), open = this.faults.filter(f => f.to === Infinity);
+    const isOwn = (/** @type {Claim} */ c) => (c.kind === 'region' ? [...c.values.names, ...c.values.peers ?? []].some(name => this.probes.has(this.hostOf(name))) : c.values.set === this.set);
+    const own = holding.filter(c => c.past && isOwn(c)), open = this.faults.filter(f => f.to === Infinity);
     const isSame = (/** @type {Fault} */ f, /** @type {Claim} */ c) => f.claim.id === c.id && f.claim.past === c.past;
     for (const f of open) if (!own.some(c => isSame(f, c))) f.to = t;
+    for (const f of open) f.claim = own.find(c => c.folded && isSame(f, c)) ?? f.claim;
     for (const claim of own) if (!open.some(f => isSame(f, claim))) keep(this.faults, { claim, from: claim.at - origin, to: Infinity });
   }
 

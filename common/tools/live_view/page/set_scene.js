@@ -2,7 +2,7 @@
 /** @import { Logs } from './set_logs.js' */
 
 /**
- * @typedef {{id: string, name: string, note?: string}} Lane The id of a member's lane is its host. Only the other lanes have a `note`.
+ * @typedef {{id: string, name: string, note?: string, region?: string}} Lane The id of a member's lane is its host. Only the other lanes have a `note`.
  * @typedef {'line' | 'primary' | 'secondary' | 'candidate' | 'timer' | 'idle timer' | 'wait' | 'exited' | 'stalled' | 'silent' | 'unknown'} BandKind
  * @typedef {{type: 'band', step: number, t: number, lane: string, kind: BandKind, labels: string[], roomy?: boolean, labelled?: boolean, fires?: boolean}} Band
  *   It lasts until the next band of its lane. A `roomy` band widens its column for its label, and a `labelled` one for its shortest label.

@@ -4,7 +4,7 @@ import { roundsOf, wasCounted } from './set_ballots.js';
 import { detailsOf } from './set_details.js';
 import { episodesOf } from './set_episodes.js';
 import { lagStories } from './set_lag.js';
-import { absencesText, passagesOf, resultsOf, suspicionPassage } from './set_lessons.js';
+import { absencesText, passagesOf, regionLessons, resultsOf, suspicionPassage } from './set_lessons.js';
 import { logsAfterComeback, logsDuring } from './set_logs.js';
 import { MemberHistory } from './set_members.js';
 import { Marks, roughSpan, span } from './set_scene.js';
@@ -173,7 +173,7 @@ function withKnownSteps(e, { lanes, marks, steps }) {
 
 /** @param {Details} e @returns {Scene} */
 function sceneOf(e) {
-  const members = e.hosts.map(host => ({ id: host, name: e.recording.nameOf(host) }));
+  const members = e.hosts.map(host => e.recording.laneOf(host));
   const requests = requestsOf(e);
   const isBrief = e.kind === 'suspicion';
   const boundaries = isBrief ? [-Infinity, Math.min(e.end + margin, Number.MAX_VALUE)] : boundariesOf(e, requests);
@@ -222,7 +222,7 @@ export function storiesOf(recording) {
         when + what,
         joined(why, absencesText(e), hosts.size === 1 && threeMembers),
       ]),
-      results: [...resultsOf(e), ...(omission ? [omission] : [])],
+      results: [...resultsOf(e), ...regionLessons(e), ...(omission ? [omission] : [])],
       afterMs: claim.values.afterMs,
       cause: claim.values.cause,
     };

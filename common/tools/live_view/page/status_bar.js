@@ -1,10 +1,11 @@
 // The bar "Now", which every page has above whatever describes the past. It lists the claims that hold, with their
 // repairs.
 import { act, guard } from './actions.js';
-import { joined } from './claims.js';
+import { joined, stated } from './claims.js';
 import { daemonsAfter, noDaemons, targetOf } from './daemons.js';
 import { $, button, element, renew, say } from './dom.js';
-import { repairsOf } from './repairs.js';
+import { drawRegions } from './regions.js';
+import { groupRepairsOf, repairsOf } from './repairs.js';
 import { connection } from './stream.js';
 /** @import { Claim } from './claims.js' */
 /** @import { Daemons } from './daemons.js' */
@@ -15,7 +16,8 @@ import { connection } from './stream.js';
 const mostItems = 6;
 
 /** @param {Daemons} state */
-function textOf({ claims, summary, surveyed }) {
+function textOf({ claims: all, summary, surveyed }) {
+  const claims = stated(all);
   if (connection.lostSince) return 'The state is unknown, because the page has lost its connection.';
   const omitted = claims.length > mostItems && `${claims.length - mostItems} more are not listed.`;
   const text = joined(...claims.slice(0, mostItems).map(c => c.text), omitted, summary);
@@ -52,18 +54,24 @@ export class StatusBar {
     const { state } = this;
     if (connection.backlog && !connection.lostSince) return;
     const claims = connection.lostSince ? [] : state.claims;
-    const repairs = repairsOf(state, claims).slice(0, mostItems);
+    const groupRepairs = groupRepairsOf(state, claims);
+    const unrepaired = claims.filter(c => !c.folded || !groupRepairs.some(r => r.covers(c)));
+    const repairs = repairsOf(state, unrepaired).slice(0, mostItems);
     // The repairs of its members replace the commands of an outage.
-    const commandsOf = (/** @type {Claim} */ c) => (c.kind === 'outage' && repairs.length ? [] : (c.commands ?? []));
+    const commandsOf = (/** @type {Claim} */ c) =>
+      c.kind === 'outage' && repairs.length + groupRepairs.length ? [] : (c.commands ?? []);
     const remedies = claims.filter(c => c.remedy || c.commands).map(c => [c.remedy ?? '', ...commandsOf(c)]);
     $('now').classList.toggle('bad', !!connection.lostSince || claims.length > 0);
     renew($('state'), textOf(state), () => [element('b', 'Now'), ' ', textOf(state)]);
     say($('mode'), this.#mode);
-    renew($('repairs'), [remedies, guard.replaying, repairs.map(r => [r.label, r.daemon.name, r.commands])], () => [
+    drawRegions(connection.lostSince ? noDaemons : state);
+    const labels = [...groupRepairs.map(r => r.label), ...repairs.map(r => [r.label, r.daemon.name, r.commands])];
+    renew($('repairs'), [remedies, guard.replaying, labels], () => [
       ...remedies.flatMap(([remedy, ...commands]) => [
         remedy && element('span', remedy),
         ...commands.map(line => element('code', line)),
       ]),
+      ...groupRepairs.map(r => button(r.label, () => act(r.request), '', guard.replaying)),
       ...repairs.map(r => repairElement(r, () => act({ do: r.action, member: targetOf(state, r.daemon) }))),
     ]);
   }

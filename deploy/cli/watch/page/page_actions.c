@@ -4,6 +4,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/tools/control/launcher_client.h"
+#include "common/tools/live_view/region_faults.h"
 #include "common/tools/live_view/set_demos.h"
 #include "deploy/cli/watch/page/page_writer.h"
 
@@ -16,6 +17,7 @@ struct repair {
   struct operation *op; // NULL for a free slot
   const char *action;
   const struct daemon_state *member;
+  bson_t *command; // replaces both for a region
 };
 
 struct page_actions {
@@ -36,10 +38,10 @@ struct page_actions {
   const struct evidence *p = x->stage.observer->evidence;
   const struct daemon_state *via = target;
   const bson_t *reply;
-  for (size_t i = 0; i < p->n && via == target; i++) {
+  for (size_t i = 0; i < p->n && (via == target || (target->region && via->region == target->region)); i++) {
     const struct daemon_state *d = p->daemons[i];
     bool is_alike = stage_is_launched(&x->stage, d) == stage_is_launched(&x->stage, target);
-    if (!d->removed && is_alike && (d->state == DAEMON_PRIMARY || d->state == DAEMON_SECONDARY)) via = d;
+    if (d != target && !d->removed && is_alike && (d->state == DAEMON_PRIMARY || d->state == DAEMON_SECONDARY)) via = d;
   }
   return stage_call(op, &x->stage, via, "admin", command, &reply, err);
 }
@@ -109,13 +111,35 @@ static void repair(struct operation *op, void *arg) {
   r->op = NULL;
 }
 
+// Returns NULL if all slots are in use.
+[[nodiscard]] static struct repair *free_slot(struct page_actions *x, struct error *err) {
+  for (struct repair *r = x->repairs; r < x->repairs + MAX_REPAIRS; r++)
+    if (!r->op) return r;
+  return error_null(err, ERR_ConflictingOperationInProgress, "Too many actions are running.");
+}
+
+static void run_region_fault(struct operation *op, void *arg) {
+  struct repair *r = arg;
+  region_fault_run(op, &r->actions->stage, r->command);
+  bson_destroy(r->command);
+  r->op = NULL;
+}
+
+[[nodiscard]] static bool start_region_fault(struct page_actions *x, const bson_t *order, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const bson_t *command = region_fault_command(a, &x->stage, order, err);
+  struct repair *r = command ? free_slot(x, err) : NULL;
+  if (!r) return false;
+  *r = (struct repair){x, .command = bson_copy(command)};
+  r->op = operation_start(x->stage.observer->loop, "pageFault", run_region_fault, r);
+  return true;
+}
+
 [[nodiscard]] static bool start_repair(struct page_actions *x, const char *action, const char *target,
                                        struct error *err) {
   const struct evidence *e = x->stage.observer->evidence;
-  struct repair *r = x->repairs;
-  while (r->op)
-    if (++r == x->repairs + MAX_REPAIRS)
-      return error_set(err, ERR_ConflictingOperationInProgress, "Too many repairs are running.");
+  struct repair *r = free_slot(x, err);
+  if (!r) return false;
   for (size_t i = 0; i < e->n; i++) {
     if (e->daemons[i]->removed || strcmp(stage_target(&x->stage, e->daemons[i]), target) != 0) continue;
     *r = (struct repair){x, .action = action, .member = e->daemons[i]};
@@ -135,6 +159,7 @@ void page_actions_append(bson_t *hello, bool has_launcher) {
 bool page_actions_start(struct page_actions *x, const bson_t *order, struct error *err) {
   const char *what = doc_str(order, "do", "");
   if (!strcmp(what, "demo")) return start_demo(x, doc_str(order, "name", ""), err);
+  if (!strcmp(what, "fault")) return start_region_fault(x, order, err);
   for (size_t i = 0; i < sizeof repair_actions / sizeof *repair_actions; i++)
     if (!strcmp(what, repair_actions[i])) return start_repair(x, repair_actions[i], doc_str(order, "member", ""), err);
   if (strcmp(what, "writer") != 0) return error_set(err, ERR_BadValue, "Unknown action: %s", what);
