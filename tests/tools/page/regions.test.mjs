@@ -66,6 +66,8 @@ for (const shards of [0, 1]) {
     const cluster = await launch(t, { shards });
     await page.goto(`http://127.0.0.1:${cluster.port + (shards ? 0 : 3)}/`);
     await says('#state', healthy);
+    // The map opens the replay before this reply arrives, which must not make the demonstration somebody else's.
+    if (shards) await page.route('**/act?*', route => (route.request().postData().includes('"demo"') ? route.fetch() : route.continue()));
     await press('Lose a region');
     await says('#what', /-[23] became the primary/);
     await says('#results', 'survives the loss of a region');

@@ -9,6 +9,7 @@ import { order, serverTime } from './stream.js';
  * page's request for a demonstration to its end, which covers the moment before the buttons are disabled.
  */
 export const guard = { replaying: false, demonstrating: false };
+let ownDemoHasBegun = false;
 
 /**
  * Shows a message until the user dismisses it or acts again. Commands are in backquotes.
@@ -38,12 +39,14 @@ export async function act(request, remark = null) {
   const isDemo = request.do === 'demo';
   if (isDemo && guard.demonstrating) return false;
   guard.demonstrating ||= isDemo;
+  ownDemoHasBegun &&= !isDemo;
   // The event of a failure can overtake the reply, so nothing may replace a message after the request.
   showNotice(remark);
   const key = isDemo ? 'demoAt' : 'actionAt';
   sessionStorage.setItem(key, String(serverTime()));
   const refusal = await order(request);
-  if (!refusal) return true;
+  // The start of a demonstration can lead to another page, which cancels the request before its reply.
+  if (!refusal || (isDemo && ownDemoHasBegun)) return true;
   if (isDemo) guard.demonstrating = false;
   sessionStorage.removeItem(key);
   showNotice(refusal);
@@ -52,6 +55,7 @@ export async function act(request, remark = null) {
 
 /** Shows the failures of this tab's actions. It must receive every event. @param {Event} e */
 export function reportResult(e) {
+  ownDemoHasBegun ||= e.type === 'demo' && e.state === 'begins' && isOwnDemo(e);
   if (e.type === 'recording_ended' || (e.type === 'demo' && e.state !== 'begins')) guard.demonstrating = false;
   if (e.type === 'demo' && e.state !== 'begins' && isOwnDemo(e)) {
     sessionStorage.removeItem('demoAt');
