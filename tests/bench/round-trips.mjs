@@ -168,6 +168,7 @@ try {
   if (options.sharded) await shard(items).then(() => move(items, FAR));
   await items.insertMany([...documents(100), ...documents(100, FAR)]);
   await items.createIndex({ code: 1 });
+  await Promise.all(range(40, () => items.updateOne({ _id: 1 }, inc))); // opens the connections
   await cluster.separate(ROUND_TRIP_MS);
   await sleep(3000); // shardlet's routers measure the new distances meanwhile.
   console.log(`| Operation | Time at ${ROUND_TRIP_MS} ms (ms) | Round trips |\n| --- | ---: | ---: |`);
