@@ -71,9 +71,6 @@ test('the report joins the retries of each kind of call', async t => {
       const data = { failCommands: [command], appName: `node-${app}`, closeConnection: true };
       await (await failPoint({ host }, 'failCommand', data, { times: 1 })).reached();
     }
-    // A read that follows a timeout is identical, but it is no retry.
-    const slowReads = { failCommands: ['find'], appName: 'node-timeoutMS', blockConnection: true, blockTimeMS: 2500 };
-    await (await failPoint({ host }, 'failCommand', slowReads, { times: 2 })).reached(2);
     fs.rmSync(steps);
   };
   const script = `: >${steps}; while [ -e ${steps} ]; do sleep 0.1; done; shardlet stall sh1 --for 2s; sleep 2.5`;

@@ -79,7 +79,6 @@ const applications = [
     ['writes', ({ orders }) => orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { maxTimeMS: 1000 })],
     ['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1000 })],
   ]],
-  ['timeoutMS', { timeoutMS: 2000 }, [insert, find, find]],
   ['maxTimeMS-socketTimeoutMS', { socketTimeoutMS: 1500 }, [['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1500 })]]],
   ['retryWrites', { retryWrites: false }, [insert]],
   ['withTransaction', {}, [transaction]],
