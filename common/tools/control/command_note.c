@@ -8,6 +8,7 @@
 #include "common/service/faults/client_cut_state.h"
 #include "common/service/requests/known_fields.h"
 #include "common/tools/control/election.h"
+#include "common/tools/control/link_delay_request.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
 #include "common/tools/control/user_commands.h"
@@ -90,6 +91,13 @@ static struct daemon_list select_targets(const struct roster *r, const char *nam
   return primary;
 }
 
+static void append_links(const bson_t *request, bson_t *note) {
+  static const char *const names[] = {"what", "from", "duration"};
+  bson_t *links = DOC_BEGIN(note, "links");
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++) doc_append_field(links, nullptr, request, names[i]);
+  bson_append_document_end(note, links);
+}
+
 struct command_note command_note_begin(struct arena *a, const char *name, const bson_t *request, const struct roster *r,
                                        const struct daemon_list *targets) {
   if (!begins_fault(name, request)) return (struct command_note){};
@@ -110,6 +118,7 @@ struct command_note command_note_begin(struct arena *a, const char *name, const 
                  BCON_UTF8(words_of(a, name, request)), "do", BCON_UTF8(name), "targets", BCON_ARRAY(near.bson));
   if (far.n) BSON_APPEND_ARRAY(fields, "peers", far.bson);
   if (clients.n) BSON_APPEND_ARRAY(fields, "clients", clients.bson);
+  if (!strcmp(name, "delay") && delay_names_links(request)) append_links(request, fields);
   doc_append_field(fields, nullptr, request, "for");
   doc_append_field(fields, nullptr, request, "clean");
   return (struct command_note){fields, clock_mono_us()};

@@ -8,6 +8,7 @@
 //   for, clean         as in the request
 //   targets, peers     [{id, name}]: the daemons that it acts on, and the other ends of the links that it cuts
 //   clients            the elements of `from` that name clients
+//   links              {what, from, duration} as in the request, if it delays the links between daemons
 //   ms, ok, names      only in the second note: the command's duration, its success, and the `names` of its reply
 //
 // An observer publishes each note as the event `command`, with its `time`.

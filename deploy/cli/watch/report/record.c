@@ -54,7 +54,7 @@ bool claim_is_absence(enum claim_kind kind) {
 }
 
 const char *subject_of(struct arena *a, enum claim_kind kind, const char *name, const char *peer) {
-  bool swaps = (kind == CLAIM_CUT || kind == CLAIM_LOST_LINK) && strcmp(name, peer) > 0;
+  bool swaps = (kind == CLAIM_CUT || kind == CLAIM_LOST_LINK || kind == CLAIM_LINK_DELAY) && strcmp(name, peer) > 0;
   const char *family = claim_is_absence(kind) && kind != CLAIM_ISOLATED ? "process" : claim_kind_name(kind);
   return arena_printf(a, "%s\n%s\n%s", family, swaps ? peer : name, swaps ? name : peer);
 }
@@ -68,6 +68,8 @@ static const char **subjects_of(struct arena *a, const struct claim *c) {
   size_t n = 0;
   for (struct array_reader p = array_at(c->values, field); array_next_str(&p, &part);)
     all[n++] = strcmp(field, "peers") ? subject_of(a, c->kind, part, "") : subject_of(a, c->kind, name, part);
+  if (c->kind == CLAIM_LINK_DELAY)
+    all[n++] = subject_of(a, c->kind, doc_str(c->values, "what", ""), doc_str(c->values, "from", ""));
   if (!n) all[n++] = subject_of(a, c->kind, name, "");
   // A daemon has one state, so the end of any absence also ends those that it has hidden.
   if (claim_is_absence(c->kind) && c->kind != CLAIM_UNANSWERED && c->state != CLAIM_HOLDS)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/arena_map.h"
+#include "common/tools/control/duration.h"
 #include "common/tools/control/list_text.h"
 
 enum {
@@ -27,6 +28,7 @@ static const struct command_kind {
     {"cut --from", "cut", CLAIM_CUT, "was cut from", "were cut from"},
     {"stall", "stall", CLAIM_STALL, "was stalled", "were stalled"},
     {"delay", "delay", CLAIM_DELAY, "got a reply delay", "got a reply delay"},
+    {"delay --from", "link delay", CLAIM_LINK_DELAY},
     {"lag", "lag", CLAIM_LAG, "got a replication lag", "got a replication lag"},
     {"step-down", "handover", CLAIM_PRIMARY, "was asked to step down", "were asked to step down"},
     {"hold", "hold", CLAIM_HOLD, "No operation was seen at the hold"},
@@ -91,7 +93,7 @@ static int64_t done_ms(const struct kept_command *c) {
 static const struct command_kind *kind_of(struct arena *a, const bson_t *note) {
   const char *name =
       arena_printf(a, "%s%s%s", doc_str(note, "do", ""), doc_bool(note, "clean", false) ? " --clean" : "",
-                   doc_has(note, "peers") || doc_has(note, "clients") ? " --from" : "");
+                   doc_has(note, "peers") || doc_has(note, "clients") || doc_has(note, "links") ? " --from" : "");
   for (size_t i = 0; i < sizeof command_kinds / sizeof *command_kinds; i++)
     if (!strcmp(name, command_kinds[i].name)) return &command_kinds[i];
   return nullptr;
@@ -128,6 +130,21 @@ static void add_cuts(struct builder *b, struct row *row, const char *name) {
       add_command_part(b, row, CLAIM_CUT, name, run_record_name(b->record, &peer));
   for (struct array_reader clients = array_at(row->command->note, "clients"); array_next_str(&clients, &client);)
     add_command_part(b, row, CLAIM_CLIENT_CUT, name, client);
+}
+
+// Each rule is a part. Returns the sentence about them.
+static const char *add_link_delays(struct builder *b, struct row *row) {
+  struct bson_array far = {.bson = arena_bson(b->arena)};
+  const char *from;
+  bson_t links;
+  if (!doc_doc(row->command->note, "links", &links) || has_failed(row->command)) return "The command failed.";
+  const char *what = doc_str(&links, "what", "");
+  for (struct array_reader r = array_at(&links, "from"); array_next_str(&r, &from); bson_array_add_str(&far, from))
+    add_command_part(b, row, CLAIM_LINK_DELAY, what, from);
+  if (!far.n) add_command_part(b, row, CLAIM_LINK_DELAY, what, "");
+  return arena_printf(b->arena, "The links from %s to %s got a round trip of %s.", what,
+                      far.n ? list_text(b->arena, far.bson) : "the other daemons",
+                      duration_text(b->arena, doc_i64(&links, "duration", 0)));
 }
 
 static const char *command_text(const struct builder *b, const struct kept_command *c, const struct command_kind *kind,
@@ -167,7 +184,7 @@ static void add_command(struct builder *b, const struct kept_command *c) {
     else
       add_command_part(b, row, kind->effect, name, "");
   }
-  row->fault = command_text(b, c, kind, &names);
+  row->fault = kind->effect == CLAIM_LINK_DELAY ? add_link_delays(b, row) : command_text(b, c, kind, &names);
 }
 
 // --- claims ---
@@ -183,7 +200,8 @@ static bool is_symptom(enum claim_kind kind) {
 
 // claims.def lists the injected faults together.
 static bool is_fault(enum claim_kind kind) {
-  return claim_is_absence(kind) || (kind >= CLAIM_CUT && kind <= CLAIM_HOLD) || kind == CLAIM_DISK;
+  return claim_is_absence(kind) || (kind >= CLAIM_CUT && kind <= CLAIM_HOLD) || kind == CLAIM_LINK_DELAY ||
+         kind == CLAIM_DISK;
 }
 
 static int64_t earliest_of(const struct kept_claim *k) {
@@ -234,6 +252,7 @@ static void begin_subjects(struct builder *b, size_t index) {
   for (const char **subject = k->subjects; *subject; subject++) {
     struct part *p = map_gets(b->current, *subject);
     if (!p || !belongs_to(p, k)) {
+      if (k->kind == CLAIM_LINK_DELAY) continue; // A distance that was set before the run is its normal condition.
       if (k->kind == CLAIM_STARTING || (is_symptom(k->kind) && !own && meets_row(b, k->when.latest_ms))) continue;
       if (!own) own = add_failure(b, k);
       add_part(

@@ -96,6 +96,18 @@ static void test_one_command_is_one_row_and_two_are_two(void **) {
             "nolonger");
 }
 
+static void test_a_delay_of_links_is_one_row_unless_it_precedes_the_run(void **) {
+  static const char *const rules[] = {"'what':'region:us','from':'sh1'", "'what':'region:us','from':'sh2'"};
+  begin();
+  tell(CLAIM_LINK_DELAY, CLAIM_HOLDS, "", START_MS, "'what':'region:eu'");
+  command("delay both", 110000, ON("sh1-1") ",'links':{'what':'region:us','from':['sh1','sh2'],'duration':80}");
+  for (size_t i = 0; i < ROWS(rules); i++) {
+    tell(CLAIM_LINK_DELAY, CLAIM_HOLDS, "", 110100, rules[i]);
+    tell(CLAIM_LINK_DELAY, CLAIM_ENDED, "", 112000 + 3000 * (int64_t)i, rules[i]);
+  }
+  expect(1, "command:delayboth,start:110000,ms:5000,ended:true|fromregion:ustosh1andsh2gotaroundtripof80ms.");
+}
+
 static void test_a_crash_never_joins_a_command_and_gets_the_election(void **) {
   static const char *const commands[] = {"stall", "delay", "lag"};
   for (size_t i = 0; i < ROWS(commands); i++) {
@@ -355,6 +367,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_a_row_lasts_until_its_daemon_serves_and_has_a_successor),
       cmocka_unit_test(test_one_command_is_one_row_and_two_are_two),
+      cmocka_unit_test(test_a_delay_of_links_is_one_row_unless_it_precedes_the_run),
       cmocka_unit_test(test_a_crash_never_joins_a_command_and_gets_the_election),
       cmocka_unit_test(test_a_repeated_command_takes_over),
       cmocka_unit_test(test_ends_that_no_claim_shows),
