@@ -403,7 +403,7 @@ static struct distance longest_distance(struct arena *a, const bson_t *request, 
   for (const bson_t **s = steps; *s; s++) {
     struct step like = {*s, kind, doc_str(*s, "on", ""), doc_str(*s, "by", "")};
     bool is_own_step = is(like.by, doc_str(request, "server", ""));
-    if (!is_like(*s, &like) || !distance_cost(*s) || (is(kind, "reply") && is_own_step != own)) continue;
+    if (!is_like(*s, &like) || distance_cost(*s) <= 0 || (is(kind, "reply") && is_own_step != own)) continue;
     struct distance d = {*s};
     for (const bson_t **t = s; *t; t++)
       if (is_like(*t, &like) && doc_i64(*t, "distanceMs", 0) == doc_i64(*s, "distanceMs", 0))
