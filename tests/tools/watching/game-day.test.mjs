@@ -62,7 +62,7 @@ test('the report outlives a router, and keeps its requests', quickToo(), async t
   assert.partialDeepStrictEqual(incidents[0].applications, [{ app: '<shop>', failed: 1, inDoubt: 1 }]);
   assert.ok(gaps.some(gap => gap.text.includes('mongos-1')));
   assert.match(stdout, /FAILED: The command exited with 3[^]*stall sh1 +<shop> .*1 in doubt[^]*Gap at [^]*written to day.html/);
-  for (const file of ['day.md', 'day.html']) assert.match(read(file), /&lt;shop&gt;: .*1 call, of which 1 failed/);
+  for (const file of ['day.md', 'day.html']) assert.match(read(file), /&lt;shop&gt;: .*1 call, of which at least 1 failed/);
 });
 
 test('limits decide the exit code, and an earlier report is compared', async t => {

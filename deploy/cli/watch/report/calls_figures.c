@@ -65,8 +65,9 @@ static bool may_count_twice(const struct call_tally *t, const struct call_cell *
 
 static void add_cell(struct measure *m, size_t row, const struct call_cell *c) {
   struct application_figures *f = &m->figures[row].applications[m->positions[c->key.application]];
-  f->longest_ms = BSON_MAX(f->longest_ms, c->longest_ms);
-  if (may_count_twice(m->tally, c)) return;
+  bool is_uncertain = may_count_twice(m->tally, c);
+  if (!is_uncertain || c->key.trouble & TROUBLE_SLOW) f->longest_ms = BSON_MAX(f->longest_ms, c->longest_ms);
+  if (is_uncertain) return;
   f->calls += c->calls;
   if (c->key.trouble & TROUBLE_RETRIED) f->retried += c->joined;
   // A service that outlives the script is usually in the middle of a write when the observation ends.

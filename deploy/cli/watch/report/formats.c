@@ -141,7 +141,7 @@ void game_day_junit(struct arena *a, const bson_t *report, struct buf *out) {
   for (const struct table_line *l = t.lines; l < t.lines + t.n; l++) {
     if (!l->figures || l->is_total) continue;
     const char *name = l->number ? arena_printf(a, "%zu. %s", l->number, l->cells[COLUMN_FAULT]) : "outside the faults";
-    const char *details = figures_text(a, l->figures);
+    const char *details = figures_text(a, l->figures, doc_has(l->part, "gaps"));
     if (doc_has(l->part, "gaps"))
       details = arena_printf(a, "%s " INCOMPLETE_TEXT "%s", details, doc_str(l->part, "gaps", ""));
     junit_add_case(&suite, &(struct junit_case){arena_printf(a, "game-day.%s", l->cells[COLUMN_APP]), name,

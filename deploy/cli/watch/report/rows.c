@@ -158,7 +158,8 @@ static const char *command_text(const struct builder *b, const struct kept_comma
     return "The command was not seen to finish.";
   if (!kind->several) return arena_printf(a, "%s.", kind->one);
   for (struct array_reader peers = array_at(c->note, "peers"); array_next_doc(&peers, &peer);)
-    bson_array_add_str(&far, run_record_name(b->record, &peer));
+    if (names->n != 1 || strcmp(run_record_name(b->record, &peer), doc_str(names->bson, "0", "")) != 0)
+      bson_array_add_str(&far, run_record_name(b->record, &peer));
   for (struct array_reader clients = array_at(c->note, "clients"); array_next_str(&clients, &client);)
     bson_array_add_str(&far, client);
   return arena_printf(a, "%s %s%s%s.", names->n ? list_text(a, names->bson) : "No daemon",

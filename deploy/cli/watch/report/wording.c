@@ -77,13 +77,14 @@ static bool has_duration(const bson_t *figures) {
   return doc_i64(figures, "calls", 0) || doc_i64(figures, "longestMs", 0);
 }
 
-const char *figures_text(struct arena *a, const bson_t *f) {
+const char *figures_text(struct arena *a, const bson_t *f, bool is_incomplete) {
   struct bson_array silences = {.bson = arena_bson(a)};
+  const char *least = is_incomplete ? "at least " : "";
   bson_t silent;
-  const char *text =
-      arena_printf(a, "For %s: %s, of which %s failed%s and %s had a retry.", application_name(doc_str(f, "app", "")),
-                   count_of(a, f, "calls", "call"), count_of(a, f, "failed", nullptr),
-                   in_parentheses(a, listed(a, f, "errors")), count_of(a, f, "retried", nullptr));
+  const char *text = arena_printf(a, "For %s: %s%s, of which %s%s failed%s and %s%s had a retry.",
+                                  application_name(doc_str(f, "app", "")), least, count_of(a, f, "calls", "call"),
+                                  least, count_of(a, f, "failed", nullptr), in_parentheses(a, listed(a, f, "errors")),
+                                  least, count_of(a, f, "retried", nullptr));
   if (doc_i64(f, "ownErrors", 0))
     text = arena_printf(a, "%s It had %s%s.", text, count_of(a, f, "ownErrors", "own error"),
                         in_parentheses(a, listed(a, f, "ownErrorNames")));
@@ -92,7 +93,7 @@ const char *figures_text(struct arena *a, const bson_t *f) {
   if (doc_i64(f, "inDoubt", 0))
     text = arena_printf(a, "%s %s remained in doubt.", text, count_of(a, f, "inDoubt", "write"));
   if (has_duration(f))
-    text = arena_printf(a, "%s The longest call took %s.", text, duration_text(a, doc_i64(f, "longestMs", 0)));
+    text = arena_printf(a, "%s The longest call took %s%s.", text, least, duration_text(a, doc_i64(f, "longestMs", 0)));
   if (!doc_doc(f, "silentMs", &silent)) return text;
   for (bson_iter_t it = doc_iter(&silent); bson_iter_next(&it);)
     bson_array_add_str(&silences,
@@ -139,7 +140,7 @@ void story_of(struct arena *a, const bson_t *part, struct story_section sections
   const char **figures = arena_zalloc(a, (n_apps + 2) * sizeof *figures),
              **calls = arena_zalloc(a, (n_examples + 1) * sizeof *calls);
   for (; *apps; apps++)
-    if (was_troubled(*apps)) figures[used++] = figures_text(a, *apps);
+    if (was_troubled(*apps)) figures[used++] = figures_text(a, *apps, doc_has(part, "gaps"));
   if (doc_has(part, "gaps")) figures[used] = arena_printf(a, INCOMPLETE_TEXT "%s", doc_str(part, "gaps", ""));
   for (size_t i = 0; i < n_examples; i++) calls[i] = dated(a, examples[i]);
   sections[0] = (struct story_section){nullptr, event_items(a, part, false)};
@@ -195,7 +196,8 @@ static void fill_line(struct arena *a, struct table_line *l, bool is_incomplete)
   l->cells[COLUMN_APP] = application_name(doc_str(f, "app", ""));
   for (enum column c = COLUMN_CALLS; c <= COLUMN_RETRIED; c++)
     l->cells[c] = arena_printf(a, "%s%s", count_of(a, f, column_names[c], nullptr), is_incomplete ? "+" : "");
-  l->cells[COLUMN_LONGEST] = has_duration(f) ? duration_text(a, doc_i64(f, "longestMs", 0)) : "-";
+  const char *longest = duration_text(a, doc_i64(f, "longestMs", 0));
+  l->cells[COLUMN_LONGEST] = has_duration(f) ? arena_printf(a, "%s%s", longest, is_incomplete ? "+" : "") : "-";
   l->cells[COLUMN_SILENT] = silent_ms >= 0 ? duration_text(a, silent_ms) : "-";
   if (doc_doc(f, "before", &before)) l->cells[COLUMN_BEFORE] = duration_text(a, doc_i64(&before, "longestMs", 0));
   l->cells[COLUMN_REMARKS] = remarks_of(a, f);
@@ -232,6 +234,6 @@ struct table table_of(struct arena *a, const bson_t *report) {
   if (n) add_lines(a, &t, (struct table_line){.part = report, .is_total = true}, "whole run", n_gaps);
   t.legend = arena_printf(a, "\"silent\" is the longest time without a completed read, write or change event.%s%s",
                           t.has_before ? " \"before\" is the longest call in the earlier report." : "",
-                          n_gaps ? " A count with + is a lower bound, because evidence is missing." : "");
+                          n_gaps ? " A figure with + is a lower bound, because evidence is missing." : "");
   return t;
 }

@@ -50,7 +50,7 @@ const char *run_summary(struct arena *a,
                         const bson_t *report);                // the date, the mode, the limits and the writer's result
 const char *incident_title(const bson_t *incident);           // its command, or else its fault
 const char *span_length(struct arena *a, const bson_t *span); // of a document with `ms`, and optionally `ended`
-const char *figures_text(struct arena *a, const bson_t *figures);
+const char *figures_text(struct arena *a, const bson_t *figures, bool is_incomplete);
 const char *gap_text(struct arena *a, const bson_t *gap);
 extern const char method_text[];
 

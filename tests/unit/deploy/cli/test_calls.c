@@ -187,7 +187,7 @@ static void test_calls_without_a_known_end(void **state) {
   begin();
   call_joiner_add(joiner, (struct call_attempt[]){AT(0, 2, WRITE, ATTEMPT_RUNNING | ATTEMPT_LOST | ATTEMPT_IN_DOUBT)});
   call_tally_gap(tally, 2000, 5000000, "The router ended.");
-  assert_string_equal(counts((struct call_figures[]){measure(END_MS, NULL, 0).total}), "ms=2");
+  assert_string_equal(counts((struct call_figures[]){measure(END_MS, NULL, 0).total}), "");
 }
 
 static void test_a_write_that_begins_after_the_script_is_not_in_doubt(void **state) {

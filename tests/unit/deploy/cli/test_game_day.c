@@ -96,6 +96,12 @@ static void test_one_command_is_one_row_and_two_are_two(void **) {
             "nolonger");
 }
 
+static void test_a_daemon_is_not_cut_from_itself(void **) {
+  begin();
+  command("cut p", 110000, ON("sh1-1") ",'peers':[{'name':'sh1-1'},{'name':'sh1-2'}],'for':1000");
+  expect(1, "fault:sh1-1wascutfromsh1-2.");
+}
+
 static void test_a_delay_of_links_is_one_row_unless_it_precedes_the_run(void **) {
   static const char *const rules[] = {"'what':'region:us','from':'sh1'", "'what':'region:us','from':'sh2'"};
   begin();
@@ -306,8 +312,8 @@ static void test_names_stay_text_and_gaps_are_named(void **) {
   assert_null(read_limits("failed=0"));
   const bson_t *report = report_build(&input, &keeps_limits);
   assert_parts(formatted(report, "html", 9), "<h1|incomplete: &lt;i&gt; ended.|<svg|<table|5+|!<i>|!\x1b");
-  assert_parts(formatted(report, "xml", 1), "tests=\"3\" failures=\"3\"|&lt;i&gt;|!<i>|!\x1b");
-  assert_parts(formatted(report, "text", 1), "FAILED|5+|!\x1b|!\n# c");
+  assert_parts(formatted(report, "xml", 1), "tests=\"3\" failures=\"3\"|&lt;i&gt;|at least 1 failed|!<i>|!\x1b");
+  assert_parts(formatted(report, "text", 1), "FAILED|5+|0 ms+|!\x1b|!\n# c");
   const char *markdown = formatted(report, "md", 1);
   assert_parts(markdown, "&lt;i&gt;|!<i>|![a]|!\n# c");
   assert_int_equal(occurrences(markdown, "|"), 5 * 10);
@@ -367,6 +373,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_a_row_lasts_until_its_daemon_serves_and_has_a_successor),
       cmocka_unit_test(test_one_command_is_one_row_and_two_are_two),
+      cmocka_unit_test(test_a_daemon_is_not_cut_from_itself),
       cmocka_unit_test(test_a_delay_of_links_is_one_row_unless_it_precedes_the_run),
       cmocka_unit_test(test_a_crash_never_joins_a_command_and_gets_the_election),
       cmocka_unit_test(test_a_repeated_command_takes_over),
