@@ -11,7 +11,7 @@
  * @property {string} [peersSee] The role that other members report, if the observer does not reach it.
  * @property {string} [set]
  * @property {string} [region]
- * @property {{peer: string, ms: number}[]} [delayedLinks] The round trips that it adds, by the peer's `router` or `host`.
+ * @property {{peer: string, ms: number}[]} [delayedLinks] `peer` is a daemon's `router` or `host`.
  * @property {string} [router] A router's name in config.mongos.
  * @property {boolean} [own] True for the router that serves the page.
  * @property {boolean} [local]

@@ -25,7 +25,7 @@ function brokenLinks({ claims }) {
   return new Set(pairs.flatMap(([a, b]) => [`${a} ${b}`, `${b} ${a}`]));
 }
 
-/** Returns the delay that a daemon reports, or undefined if it reports nothing. @param {Daemon} d @param {Daemon} peer */
+/** Returns undefined if the daemon reports nothing. @param {Daemon} d @param {Daemon} peer */
 function reportedDelay(d, peer) {
   if (isAway(d.role) || d.role === 'unknown') return undefined;
   return d.delayedLinks?.find(link => link.peer === peer.router || link.peer === peer.host)?.ms ?? 0;

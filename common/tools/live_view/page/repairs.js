@@ -81,7 +81,7 @@ export function repairsOf(state, claims) {
 }
 
 /**
- * Returns the repairs of regions and of delays between daemons. `covers` is true for the claims that a repair also ends.
+ * Returns the repairs of regions and of delays between daemons. `covers` is true for the other claims that they end.
  * @param {Daemons} state @param {Claim[]} claims
  * @returns {{label: string, request: Record<string, unknown>, covers: (c: Claim) => boolean}[]}
  */

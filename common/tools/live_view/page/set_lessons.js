@@ -129,7 +129,7 @@ export function absencesText(e) {
   return joined(...new Set([...absent.map(c => c.text), ...latest.values()]));
 }
 
-/** Returns the lesson of a failover whose former primary was in a lost region. @param {Details} e @returns {Passage[]} */
+/** Returns a lesson if the former primary was in a lost region. @param {Details} e @returns {Passage[]} */
 export function regionLessons(e) {
   const { recording, old, next } = e;
   const has = (/** @type {string[]} */ names = [], host = '') => names.includes(recording.nameOf(host));
