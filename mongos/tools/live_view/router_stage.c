@@ -1,15 +1,23 @@
 // Lets the demonstrations of the replica set view act on this router's cluster.
 #include <string.h>
 
+#include "common/service/faults/daemon_names.h"
+#include "common/tools/control/launcher_client.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/daemons.h"
 
-enum { FIRST_INSERTS = 30, FIRST_INSERTS_MS = 10000, DATABASE_MS = 15000 };
+enum { FIRST_INSERTS = 30, FIRST_INSERTS_MS = 10000, DATABASE_MS = 15000, HALT_CALL_MS = 40000 };
 
 [[nodiscard]] static bool run_fault(struct operation *op, void *view, const struct daemon_state *target,
                                     const bson_t *command, struct error *err) {
   const struct view *v = view;
-  return dispatch_local(v->rt->dispatcher, op, "admin", command, arena_bson(op->arena), err);
+  const char *name = doc_str(command, "shardletFault", "");
+  if (launcher_there() || (strcmp(name, "kill") != 0 && strcmp(name, "pause") != 0))
+    return dispatch_local(v->rt->dispatcher, op, "admin", command, arena_bson(op->arena), err);
+  // A router halts itself only after a reply, so it needs a connection.
+  struct remote_command call = {.db = "admin", .body = command, .timeout_ms = HALT_CALL_MS};
+  const bson_t *reply;
+  return control_call(op, v->rt->host_port, true, &call, &reply, err) || error_is_network(err->code);
 }
 
 struct chunk_search {
