@@ -13,7 +13,7 @@ enum {
   UNSETTLED_MS = 3000, // an election waits this long for the probe that shows its cause
   SPREAD_MS = 1500,    // the probes of all daemons show a common failure within this time
   START_MS = 3000,     // a launcher starts all daemons of a region within this time
-  RETURN_MS = 8000,    // the return of a daemon waits this long for the others of its region
+  RETURN_MS = 8000,    // the return of a daemon or the cut of a link waits this long for the rest of its region
 };
 
 // A set of claims with its own memory.
@@ -27,7 +27,7 @@ struct generation {
 struct change {
   struct arena *arena; // holds the claim
   struct claim *claim;
-  int64_t found_ms; // the time of the first claim_log_take() that has found it, or -1
+  int64_t found_ms; // the time of the first claim_log_awaits_links() that has found it, or -1
 };
 
 struct claim_log {
@@ -446,15 +446,30 @@ static bool is_due(const struct claim_log *l, const struct change *change, int64
   return now_ms - change->found_ms >= BSON_MAX(c->patience_ms, awaits_cause ? UNSETTLED_MS : c->is_old ? 0 : gather_ms);
 }
 
+static bool probes_regions(const struct evidence *e) {
+  return evidence_has_regions(e) && !map_count(e->launcher_rows);
+}
+
+bool claim_log_awaits_links(struct claim_log *l, int64_t now_ms) {
+  int64_t first_ms = INT64_MAX, last_ms = INT64_MIN;
+  for (size_t i = 0; i < l->n; i++) {
+    struct change *change = &l->queue[i];
+    if (change->found_ms < 0) change->found_ms = now_ms;
+    if (change->claim->kind != CLAIM_CUT || change->claim->is_old) continue;
+    first_ms = BSON_MIN(first_ms, change->found_ms);
+    last_ms = BSON_MAX(last_ms, change->found_ms);
+  }
+  return now_ms < INT64_MAX && first_ms <= last_ms && now_ms - last_ms < SPREAD_MS && now_ms - first_ms < RETURN_MS &&
+         probes_regions(l->evidence);
+}
+
 // Returns a flag for each change in the queue.
-static bool *find_ready(struct claim_log *l, struct arena *a, int64_t now_ms) {
-  const struct evidence *e = l->evidence;
+static bool *find_ready(const struct claim_log *l, struct arena *a, int64_t now_ms) {
   bool kinds[CLAIM_KINDS] = {0}; // those that are due, so that a claim does not miss the sentence which it can share
   bool *ready = arena_zalloc(a, l->n + 1);
-  int64_t gather_ms = evidence_has_regions(e) && !map_count(e->launcher_rows) ? SPREAD_MS : GATHER_MS;
+  int64_t gather_ms = probes_regions(l->evidence) ? SPREAD_MS : GATHER_MS;
   size_t end = 0;
   for (size_t i = 0; i < l->n; i++) {
-    if (l->queue[i].found_ms < 0) l->queue[i].found_ms = now_ms;
     enum claim_kind kind = l->queue[i].claim->kind;
     if (kinds[kind]) l->queue[i].claim->patience_ms = 0;
     if (!is_due(l, &l->queue[i], now_ms, kinds[kind] ? 0 : gather_ms) || (claim_rules[kind].step && now_ms < INT64_MAX))
@@ -487,6 +502,7 @@ struct claims claim_log_take(struct claim_log *l, struct arena *a, int64_t now_m
   struct claims due = {0};
   for (size_t i = 0; l->has_begun && i < l->evidence->n; i++)
     if (evidence_starts_set(l->evidence, i)) follow_history(l, l->evidence->daemons[i]->set);
+  if (claim_log_awaits_links(l, now_ms)) return due;
   bool *ready = find_ready(l, a, now_ms);
   complete_regions(l, a, ready);
   for (size_t i = 0; i < l->n; ready++) {

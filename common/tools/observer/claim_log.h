@@ -14,6 +14,9 @@ void claim_log_restart(struct claim_log *l);
 // `now_ms` may be of any clock.
 // INT64_MAX returns all of them, except the conditions that have not lasted long enough.
 struct claims claim_log_take(struct claim_log *l, struct arena *a, int64_t now_ms);
+// Returns true while the links of a region may still be changing. Without a launcher, a command cuts or repairs them one
+// by one, and the states in between deserve no sentence. claim_log_take() returns nothing meanwhile.
+bool claim_log_awaits_links(struct claim_log *l, int64_t now_ms);
 // Returns the claims that hold, which are valid until the next observation. Returns NULL before the log has begun.
 const struct claims *claim_log_current(const struct claim_log *l);
 

@@ -200,6 +200,7 @@ const bson_t *claim_json(struct arena *a, const struct claim *c) {
     if (texts[i][1]) BSON_APPEND_UTF8(json, texts[i][0], texts[i][1]);
   if (c->state == CLAIM_HOLDS && doc_doc(c->values, "commands", &commands))
     BSON_APPEND_ARRAY(json, "commands", &commands);
+  if (doc_has(c->values, "_firstAt")) BSON_APPEND_INT64(json, "firstAt", doc_i64(c->values, "_firstAt", 0));
   if (claim_is_folded(c)) BSON_APPEND_BOOL(json, "folded", true);
   BCON_APPEND(json, "bad", BCON_BOOL(c->state == CLAIM_HOLDS && r->place >= IN_ROW), "values",
               BCON_DOCUMENT(claim_fields(a, c)));

@@ -126,10 +126,12 @@ static struct claim *summarize(const struct folding *f, const char *region, cons
   struct claim *c = claims_add(f->a, &(struct claims){}, CLAIM_REGION, nullptr, "%s %s", region, fault->name);
   c->state = first->state;
   c->when = first->when;
+  int64_t first_ms = first->when.latest_ms;
   for (size_t i = 0; i < p->n; i++) {
     const struct span when = f->all->items[p->at[i]]->when;
     c->when =
         (struct span){BSON_MIN(c->when.earliest_ms, when.earliest_ms), BSON_MAX(c->when.latest_ms, when.latest_ms)};
+    first_ms = BSON_MIN(first_ms, when.latest_ms);
     f->summaries[p->at[i]] = c;
   }
   c->id = arena_printf(f->a, "%s %s", c->key, first->id);
@@ -139,6 +141,7 @@ static struct claim *summarize(const struct folding *f, const char *region, cons
   BCON_APPEND(c->values, "region", BCON_UTF8(region), "fault", BCON_UTF8(fault->name), "names", BCON_ARRAY(names.bson),
               "lasts", BCON_BOOL(c->state == CLAIM_HOLDS));
   if (c->state != CLAIM_HOLDS) return c;
+  PUT(c, "_firstAt", first_ms);
   PUT(c, "_observer", doc_str(first->values, "_observer", nullptr));
   const char *target = user_shell_word(f->a, arena_printf(f->a, "region:%s", region));
   if (fault->repair) PUT(c, "repair", arena_printf(f->a, "%s %s", fault->repair, target));

@@ -67,7 +67,7 @@ static const bson_t *json_array(struct arena *a, struct claims claims) {
 
 void observer_publish_claims(struct observer *o) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  if (!o->log || !claim_log_current(o->log)) return;
+  if (!o->log || !claim_log_current(o->log) || claim_log_awaits_links(o->log, loop_now_ms(o->loop))) return;
   struct claims changes = claim_log_take(o->log, a, loop_now_ms(o->loop));
   const struct claims *current = claim_log_current(o->log);
   struct claims folded = claims_fold_regions(a, o->evidence, current);

@@ -6,6 +6,7 @@
  * @property {'holds' | 'ended' | 'unknown'} state
  * @property {number} at
  * @property {number} [earliest]
+ * @property {number} [firstAt] The time at which a region's fault had reached its first daemon or link.
  * @property {string} [text]
  * @property {string} [detail]
  * @property {string} [remedy] It can introduce the commands.

@@ -151,7 +151,7 @@ export class Recording {
     const isSame = (/** @type {Fault} */ f, /** @type {Claim} */ c) => f.claim.id === c.id && f.claim.past === c.past;
     for (const f of open) if (!own.some(c => isSame(f, c))) f.to = t;
     for (const f of open) f.claim = own.find(c => c.folded && isSame(f, c)) ?? f.claim;
-    for (const claim of own) if (!open.some(f => isSame(f, claim))) keep(this.faults, { claim, from: claim.at - origin, to: Infinity });
+    for (const claim of own) if (!open.some(f => isSame(f, claim))) keep(this.faults, { claim, from: (claim.firstAt ?? claim.at) - origin, to: Infinity });
   }
 
   /** Nobody has observed what followed the end of a recording, so no claim holds beyond it. @param {number} at @param {number} origin */

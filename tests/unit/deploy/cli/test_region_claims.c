@@ -104,6 +104,16 @@ static void a_cut_names_only_the_links_that_are_cut(void **state) {
   expect_lines(1, "The region eu is cut from m0 and m2.");
 }
 
+static void links_that_are_cut_one_by_one_share_a_line(void **state) {
+  static const char *const stages[] = {"'cutFrom':['m0']", "'cutFrom':['m0','m2','m3']",
+                                       "'cutFrom':['m0','m2','m3','m5']"};
+  for (size_t i = 0; i < ROWS(stages); i++) {
+    probe_eu(stages[i]);
+    check_lines(1200, 0, "");
+  }
+  expect_lines(1, "The region eu is cut from all other daemons.");
+}
+
 static void a_cut_of_one_daemon_is_no_cut_of_a_region(void **state) {
   probe(1, "'cutFrom':['m0','m2','m3','m4','m5']");
   expect_lines(1, "m1 is cut from m0, m2, m3, m4 and m5.");
@@ -134,6 +144,7 @@ int main(void) {
       cmocka_unit_test_setup(a_part_of_a_region_is_named_by_its_daemons, begin),
       cmocka_unit_test_setup(probes_that_fail_at_different_times_share_a_line, begin),
       cmocka_unit_test_setup(a_cut_names_only_the_links_that_are_cut, begin),
+      cmocka_unit_test_setup(links_that_are_cut_one_by_one_share_a_line, begin),
       cmocka_unit_test_setup(a_cut_of_one_daemon_is_no_cut_of_a_region, begin),
       cmocka_unit_test_setup(the_timers_of_a_cut_join_its_line, begin),
       cmocka_unit_test_setup(a_delay_lasts_until_no_daemon_reports_it, begin),
