@@ -105,7 +105,7 @@ test('a replica set without a launcher', async t => {
     for (const [name, more, message] of [
       ['join', { for: 5 }, /no option 'for'/], ['cut', { for: 0 }, /from 1ms/], ['cut', { close: true }, /requires a cut from/],
       ['cut', { from: 'app:' }, /appName/], ['lag', { duration: 5, jitter: 1 }, /no option 'jitter'/], ['delay', { duration: 0, for: 5 }, /ends the fault/],
-      ['delay', { duration: 5, from: 'clients' }, /no option 'from'/], ['continue', { duration: 5 }, /no option 'duration'/], ['join', { from: 'app:y' }, /no cut/],
+      ['delay', { duration: 5, from: 'clients' }, /takes daemons or a region/], ['continue', { duration: 5 }, /no option 'duration'/], ['join', { from: 'app:y' }, /no cut/],
     ]) await assert.rejects(fault(name, 'set', more), message);
   });
 

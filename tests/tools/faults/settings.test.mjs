@@ -23,7 +23,7 @@ const REJECTED = [
   ['cut', { for: '1m', duration: '2m' }, /two values/],
   ['cut', { wait: 'yes' }, /true or false|wrong type/],
   ['join', { duration: '1m' }, /no option 'duration'/],
-  ['delay', { duration: 5, from: 'cfg' }, /no option 'from'/],
+  ['lag', { duration: 5, from: 'cfg' }, /no option 'from'/],
   ['pause', { clean: true }, /no option 'clean'/],
   ['kill', { from: 'cfg' }, /no option 'from'/],
   ['revive', { what: 1 }, /must be a UTF-8 string|wrong type/],
