@@ -36,7 +36,7 @@ static const char *bytes_text(struct arena *a, int64_t bytes) {
   if (bytes < 1024) return count_text(a, bytes, "byte");
   size_t unit = 0;
   for (; bytes >= 1024 * 1024 && unit + 1 < sizeof units / sizeof *units; unit++) bytes /= 1024;
-  int64_t tenths = (bytes * 10 + 512) / 1024; // The chunk map rounds the sizes beside this text too.
+  int64_t tenths = bytes * 10 / 1024;
   return arena_printf(a, "%g %s", (double)tenths / 10, units[unit]);
 }
 
