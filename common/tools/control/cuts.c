@@ -133,6 +133,20 @@ static const char *router_remark(const struct roster *r, const struct daemon_lis
 
 // --- single links ---
 
+struct link_changes {
+  const struct change *change;
+  struct roster_daemon *near;
+  struct daemon_list peers;
+  bool cut;
+  struct error *errors; // one for each peer, with the code 0 after a success
+};
+
+static void change_link(struct operation *op, size_t i, void *changes) {
+  const struct link_changes *l = changes;
+  if (l->change->controller->set_link(op, l->near, l->peers.items[i], l->cut, l->change->for_ms, &l->errors[i]))
+    l->errors[i].code = 0;
+}
+
 // Changes the links between a daemon and its peers. Sets *line to a description, or to NULL if no link has changed.
 [[nodiscard]] static bool change_links(struct operation *op, struct change *x, struct roster_daemon *d,
                                        const struct daemon_list *peers, bool cut, const char **line,
@@ -141,12 +155,19 @@ static const char *router_remark(const struct roster *r, const struct daemon_lis
   struct arena *a = op->arena;
   struct daemon_list changed = {0};
   *line = NULL;
-  for (size_t i = 0; i < peers->n; i++) {
-    struct roster_daemon *peer = peers->items[i];
-    if (peer == d || (c->roster->is_cut(d, peer) == cut && !(cut && changes_timer(x, d, peer)))) continue;
-    if (!c->set_link(op, d, peer, cut, x->for_ms, err)) {
+  struct link_changes links = {x, d, .cut = cut, .errors = arena_zalloc(a, (peers->n + 1) * sizeof *links.errors)};
+  for (struct roster_daemon **peer = peers->items; peer < peers->items + peers->n; peer++)
+    if (*peer != d && (c->roster->is_cut(d, *peer) != cut || (cut && changes_timer(x, d, *peer))))
+      daemon_list_add(a, &links.peers, *peer);
+  // A region has many links. If they changed one by one, the first timers could end before the last link is cut.
+  if (x->region) op_parallel(op, links.peers.n, change_link, &links);
+  for (size_t i = 0; i < links.peers.n; i++) {
+    struct roster_daemon *peer = links.peers.items[i];
+    if (!x->region) change_link(op, i, &links);
+    if (links.errors[i].code) {
+      (void)error_set(err, links.errors[i].code, "%s", links.errors[i].message);
       if (err->code == ERR_HostUnreachable && !d->responds && !peer->responds) continue;
-      if (changed.n) daemon_list_add(a, &x->changed, d);
+      if (changed.n || x->region) daemon_list_add(a, &x->changed, d);
       return fault_fail_partly(a, &x->changed, err);
     }
     daemon_list_add(a, &changed, peer);

@@ -103,7 +103,8 @@ static const char *timer_key(struct arena *a, const char *name, const char *faul
 // Either end of a link can report its timer.
 static struct claim **timer_of(const struct folding *f, const struct claim *c) {
   const char *fault = fault_of(c)->timer;
-  struct claim **place = map_gets(f->timers, timer_key(f->a, c->witness->name, fault, first_peer(c)));
+  struct claim **place =
+      map_gets(f->timers, timer_key(f->a, c->witness->name, fault, c->peer ? c->peer->name : first_peer(c)));
   return place || !c->peer ? place : map_gets(f->timers, timer_key(f->a, c->peer->name, fault, c->witness->name));
 }
 

@@ -120,6 +120,7 @@ static void a_cut_of_one_daemon_is_no_cut_of_a_region(void **state) {
 }
 
 static void the_timers_of_a_cut_join_its_line(void **state) {
+  probe(2, "'cutFrom':['m1','m4']"); // These links change their owner while they wait for their line.
   probe_eu("'cutFrom':['m2','m5'],'timers':[{'fault':'cut','from':'m2','endsAtMs':56000},"
            "{'fault':'cut','from':'m5','endsAtMs':56000}]");
   for (int i = 2; i < MEMBERS; i += 3)
