@@ -85,7 +85,8 @@ static void say_settings(struct wording *w) {
   const struct collection_type *c = &w->o->collection->type;
   if (!s->enabled) say(w, "stopped", "The balancer is stopped until you run sh.startBalancer().");
   if (c->no_balance)
-    say(w, "disabled", "Balancing is disabled for this collection until you run sh.enableBalancing().");
+    say(w, "disabled", "Balancing is disabled for this collection until you run sh.enableBalancing(%s).",
+        value_text(w->arena, (bson_value_t[]){value_str(c->ns)}));
   if (!c->permit_migrations)
     say(w, "disabled", "Migrations are disabled for this collection until you run setAllowMigrations.");
   if (!c->allow_migrations) say(w, "disabled", "Migrations are suspended until a change of this collection has ended.");

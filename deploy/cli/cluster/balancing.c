@@ -63,8 +63,10 @@ const char *balancing_window_note(struct operation *op, const struct cluster_acc
 }
 
 // Returns why the balancer skips a row of config.collections, with the remedy. Returns NULL if it does not.
-static const char *exemption_of(const bson_t *collection) {
-  if (doc_bool(collection, "noBalance", false)) return "its balancing is disabled. sh.enableBalancing() enables it";
+static const char *exemption_of(struct arena *a, const bson_t *collection) {
+  if (doc_bool(collection, "noBalance", false))
+    return arena_printf(a, "its balancing is disabled. sh.enableBalancing(%s) enables it",
+                        user_js_string(a, doc_str(collection, "_id", "")));
   if (!doc_bool(collection, "permitMigrations", true))
     return "its migrations are disabled. setAllowMigrations enables them";
   return NULL;
@@ -134,7 +136,7 @@ bool balancing_check_draining(struct operation *op, const struct cluster_access 
     if (!doc_doc(&row, "collection", &collection) || doc_bool(&collection, "unsplittable", false)) continue;
     ns = doc_str(&collection, "_id", "");
     cause = doc_bool(&row, "onlyJumbo", false) ? "only jumbo chunks remain. moveChunk with forceJumbo moves them"
-                                               : exemption_of(&collection);
+                                               : exemption_of(op->arena, &collection);
     if (!cause) return true;
     blocked++;
   }

@@ -54,7 +54,7 @@ test('it names each setting that stops the balancer, and changes nothing', async
   await says(ns, 'window', new RegExp(`from ${hour(3)} to ${hour(4)}.*When it runs again`));
   await configure(ns, { enableBalancing: false });
   await window({ $unset: { activeWindow: 1 } });
-  assert.deepEqual((await says(ns, 'disabled', /sh\.enableBalancing.*needs a migration/)).next, []);
+  assert.deepEqual((await says(ns, 'disabled', /sh\.enableBalancing\(.\w+\.\w+.\).*needs a migration/)).next, []);
 });
 
 test('it names the jumbo chunk, the zone or the range deletion that is in the way', async t => {
