@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "common/base/clock.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/tools/control/link_report.h"
 #include "common/tools/control/process_advice.h"
 #include "common/tools/control/user_commands.h"
@@ -78,6 +79,14 @@ static bool note_routers(struct arena *a, const struct evidence *e, const struct
   return any_runs;
 }
 
+static const char *silence_note(struct arena *a, const struct claim *c) {
+  const char *container = arena_strndup(a, c->witness->id, strcspn(c->witness->id, ":"));
+  bson_t *values = doc_of_str(a, "name", c->witness->name);
+  if (runs_in_container() && !runs_in_pod() && user_is_plain_word(container))
+    BSON_APPEND_UTF8(values, "container", container);
+  return claim_phrase(a, "note", claim_kind_name(c->kind), values);
+}
+
 static void append_values(struct arena *a, const struct claims *claims, enum claim_kind kind, const char *field,
                           bson_t *status) {
   struct bson_array rows = {.bson = arena_bson(a)};
@@ -104,8 +113,8 @@ bool status_append_claims(struct arena *a, const struct evidence *e, struct bson
     const struct claim *c = claims.items[i];
     if (claim_is_folded(c)) continue;
     if ((command = claim_repair_command(a, c))) bson_array_add_str(&commands, command);
-    if (c->kind == CLAIM_UNREACHABLE && !c->witness->row && !doc_has(c->values, "timed"))
-      bson_array_add_str(notes, claim_phrase(a, "note", "unreachable", c->values));
+    bool is_silent = c->kind == CLAIM_UNREACHABLE || c->kind == CLAIM_UNRESPONSIVE;
+    if (is_silent && !c->witness->row && !doc_has(c->values, "timed")) bson_array_add_str(notes, silence_note(a, c));
     bool is_lasting_cut = c->kind == CLAIM_CUT && bson_empty(evidence_timers(a, e, c->witness));
     if (is_lasting_cut && (command = process_repair_command(a, c->witness->name, DAEMON_CUT_OFF)))
       bson_array_add_str(&commands, command);

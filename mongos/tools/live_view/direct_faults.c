@@ -25,13 +25,18 @@ struct direct_fault {
   const struct roster_daemon *d = targets.items[0];
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s.", d->name, daemon_status_name(d->state));
   bool kills = !strcmp(f->action, "kill");
+  if (!kills) { // The fault command gives the pause a timer, so that nobody advises a repair.
+    const bson_t *pause =
+        ARENA_BCON(op->arena, "shardletFault", "pause", "what", BCON_UTF8(d->id), "for", BCON_INT64(STAGE_OUTAGE_MS));
+    return f->view->stage.run_fault(op, f->view, NULL, pause, err);
+  }
   struct command_note note = command_note_of_halt(op->arena, kills, d->id, d->name, STAGE_OUTAGE_MS);
   command_note_send(op, &note, roster);
   const bson_t *command = stage_halt_command(op->arena, kills, STAGE_OUTAGE_MS), *reply;
   bool sent = false;
   struct remote_command cmd = {
       .db = "admin", .body = command, .timeout_ms = 2L * STAGE_OUTAGE_MS, .may_have_run = &sent};
-  // Both faults can end the call without a reply.
+  // The kill can end the call without a reply.
   return control_call(op, d->id, d->is_router, &cmd, &reply, err) || (sent && error_is_network(err->code)) ||
          (d->is_router && err->code == ERR_HostUnreachable);
 }

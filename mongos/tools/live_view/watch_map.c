@@ -38,6 +38,7 @@ struct map_watch {
   struct watched_map maps[VIEW_CHOICES]; // in the slots of view->collections
   char *last_change;                     // the newest row's _id
   uint64_t keyframe;                     // of the rest
+  int64_t stopped_ms;                    // the last time at which the balancer was known to be stopped, or 0
   struct buf collections, balancer;      // as told last
   int64_t chunk_mib;                     // the cluster's chunk size
   bool answers;                          // the config servers do
@@ -372,11 +373,16 @@ static void tell_if_new(struct view *v, const char *type, struct buf *told, stru
   const bson_t *reply, *policy;
   bson_t *ask = arena_bson(op->arena), *get = arena_bson(op->arena);
   struct buf text = {0};
+  int64_t asked_ms = clock_wall_ms();
   BSON_APPEND_INT32(ask, "_configsvrBalancerStatus", 1);
   if (!replica_set_call_primary(op, v->rt->config, "admin", ask, STEP_MS, true, &reply, err)) return false;
   BCON_APPEND(get, "getParameter", BCON_INT32(1), "balancerClassicPolicy", BCON_INT32(1));
   if (!replica_set_call_primary(op, v->rt->config, "admin", get, STEP_MS, true, &policy, err)) return false;
-  buf_printf(&text, ",\"on\":%s", strcmp(doc_str(reply, "mode", ""), "off") != 0 ? "true" : "false");
+  bool is_on = strcmp(doc_str(reply, "mode", ""), "off") != 0;
+  buf_printf(&text, ",\"on\":%s", is_on ? "true" : "false");
+  // A start gets its earliest possible time, so that it precedes the balancer's first split or migration.
+  if (!is_on) v->maps->stopped_ms = asked_ms;
+  if (is_on && v->maps->stopped_ms) buf_printf(&text, ",\"time\":%lld", (long long)v->maps->stopped_ms);
   buf_printf(&text, ",\"classic\":%s", doc_bool(policy, "balancerClassicPolicy", false) ? "true" : "false");
   tell_if_new(v, "balancer", &v->maps->balancer, &text, false);
   return true;

@@ -48,7 +48,7 @@ test('a repair is an action if the cluster allows it, and otherwise a command', 
   for (const [kind, found, hello, expected] of [
     ['killed', 'unreachable', launched, 'revive'], ['paused', 'unresponsive', launched, 'continue'],
     ['killed', 'unreachable', { ...launched, actions: [], command: 'shardlet {words}' }, 'shardlet revive sh1-1'],
-    ['unreachable', 'unreachable', {}, `docker start ${name}`], ['unresponsive', 'unresponsive', {}, `docker unpause ${name},docker start ${name}`],
+    ['unreachable', 'unreachable', {}, `docker start ${name}`], ['unresponsive', 'unresponsive', {}, `docker kill -s CONT ${name},docker unpause ${name},docker start ${name}`],
     ['stall', 'primary', {}, 'continue'], ['stall', 'primary', { actions: [] }, `${compose} continue ${name}`],
     ['isolated', 'cut off', {}, 'join'], ['lag', 'secondary', {}, `${compose} lag ${name} 0`],
   ]) {

@@ -17,10 +17,10 @@ export function shardletCommand({ hello }, words) {
 /** @type {Record<string, {docker: string, signal?: string}>} */
 const processActions = {
   kill: { docker: 'kill', signal: 'KILL' }, pause: { docker: 'pause', signal: 'STOP' },
-  continue: { docker: 'unpause', signal: 'CONT' }, revive: { docker: 'start' },
+  signal: { docker: 'kill -s CONT' }, continue: { docker: 'unpause', signal: 'CONT' }, revive: { docker: 'start' },
 };
 
-/** Returns the command line for "kill", "pause", "continue" or "revive". @param {Daemons} moment @param {string} action @param {Daemon} d */
+/** Returns the command line for "kill", "pause", "continue" or "revive", or for "signal", which ends a container's SIGSTOP. @param {Daemons} moment @param {string} action @param {Daemon} d */
 export function processCommand(moment, action, d) {
   const [host, port] = splitId(d.router ?? d.host), { docker, signal } = processActions[action], name = shellWord(d.name);
   if (moment.launched[d.host]) return shardletCommand(moment, `${action} ${name}`);

@@ -40,7 +40,7 @@ import { count, daemonsOf, duration, liveSetUrl, membersOf, primaryOf, rangeText
 /** @import { Daemon } from './daemons.js' */
 /** @import { Collection, Event, Moment, News, Request } from './state.js' */
 
-const panelMs = 250, mapLoadMs = 700, mostFaults = 6, leastDrag = 5;
+const panelMs = 250, remarkMs = 6000, mapLoadMs = 700, mostFaults = 6, leastDrag = 5;
 const history = new History(), time = new Playback(history), choice = new CollectionChoice(history);
 const space = new Space($('space')), line = new TimeLine($('line')), progress = new DemoProgress($('demos')), statusBar = new StatusBar();
 /** The list of events and the time line both open an event in this way. @param {News} n */
@@ -345,6 +345,7 @@ function actOn(action, d, timed = false) {
   const moment = history.moment(Infinity), { launcher, container, kubectl } = moment.hello;
   const restart = container ? `If its container has a restart policy, ${kubectl ? 'Kubernetes' : 'Docker'} restarts it.` : 'To restart it, use its original command line.';
   const remark = launcher ? null : { kill: `${d.name} exits now. ${restart}`, pause: `${d.name} pauses for five seconds.` }[action];
+  setTimeout(() => { if (remark && $('notice').textContent.startsWith(remark)) showNotice(null); }, remarkMs);
   return act({ do: action, member: targetOf(moment, d), timed }, remark);
 }
 /** @param {string} shard */

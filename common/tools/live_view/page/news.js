@@ -47,6 +47,7 @@ function changeText(e, moment) {
     case 'shardCollection.end': return [`${e.ns} was sharded.`, 'sharded'];
     case 'split': case 'multi-split': {
       const at = e.max ? keyText(e.max) : 'a new bound';
+      if (d.of > 2) return d.number > 1 ? null : [`A chunk of ${e.ns} was split into ${d.of} chunks, the first of which ends at ${at}. No document moved.`, `split into ${d.of}`];
       return d.number > 1 ? null : [`A chunk of ${e.ns} was split at ${at}. No document moved.`, `split at ${at}`];
     }
     case 'merge': case 'autoMerge': return [`Adjacent chunks of ${e.ns} were merged.`, 'merge'];

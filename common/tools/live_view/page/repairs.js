@@ -64,7 +64,9 @@ function repairOf(state, kind, d) {
     return { ...repair, commands: [shardletCommand(state, `${action} ${name}`)] };
   // A killed container can be silent too, because it loses its network.
   const actions =
-    kind === 'unresponsive' && state.hello.container && !state.hello.kubectl ? [action, 'revive'] : [action];
+    kind === 'unresponsive' && state.hello.container && !state.hello.kubectl && !(d.host in state.launched)
+      ? ['signal', action, 'revive']
+      : [action];
   return { daemon: d, label: 'Bring back', commands: actions.map(one => processCommand(state, one, d)) };
 }
 

@@ -124,7 +124,9 @@ function addBallot(marks, ballot, succeeded) {
   for (const [key, replies] of groups) {
     const back = replies.map(r => ({ from: r.peer, to: ballot.host, lost: ballot.recorded && !r.receipt }));
     const labels = key === 'yes' ? ['yes'] : [...refusalLabels[key] ?? [], 'no'];
-    marks.arrow(Math.max(...replies.map(r => r.t)), back, labels, { bad: key !== 'yes', answers: request });
+    // A voter can become a candidate while its refusal is in transit, so a refusal is drawn when it was given.
+    const timeOf = (/** @type {Reply} */ r) => (key === 'yes' || !r.answer ? r.t : Math.max(ballot.t + tick, Math.min(r.t, r.answer.t)));
+    marks.arrow(Math.max(...replies.map(timeOf)), back, labels, { bad: key !== 'yes', answers: request });
   }
 }
 
