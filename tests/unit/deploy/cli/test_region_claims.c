@@ -119,14 +119,16 @@ static void a_cut_of_one_daemon_is_no_cut_of_a_region(void **state) {
   expect_lines(1, "m1 is cut from m0, m2, m3, m4 and m5.");
 }
 
+#define TIMER(peer) "{'fault':'cut','from':'" peer "','endsAtMs':56000}"
+
+// A link belongs to the end with more cuts, so these links change their owner while they wait for their line.
 static void the_timers_of_a_cut_join_its_line(void **state) {
-  probe(2, "'cutFrom':['m1','m4']"); // These links change their owner while they wait for their line.
-  probe_eu("'cutFrom':['m2','m5'],'timers':[{'fault':'cut','from':'m2','endsAtMs':56000},"
-           "{'fault':'cut','from':'m5','endsAtMs':56000}]");
+  for (int i = 0; i < MEMBERS; i++)
+    if (i % 3 != 2) probe(i, "'cutFrom':['m2','m5'],'timers':[" TIMER("m2") "," TIMER("m5") "]");
   for (int i = 2; i < MEMBERS; i += 3)
-    probe(i, "'cutFrom':['m1','m4'],'timers':[{'fault':'cut','from':'m1','endsAtMs':56000},"
-             "{'fault':'cut','from':'m4','endsAtMs':56000}]");
-  expect_lines(1, "is cut from the region|The fault ends in 4|!join");
+    probe(i,
+          "'cutFrom':['m0','m1','m3','m4'],'timers':[" TIMER("m0") "," TIMER("m1") "," TIMER("m3") "," TIMER("m4") "]");
+  expect_lines(1, "The region ap is cut from all|The fault ends in 4|!join");
 }
 
 static void a_delay_lasts_until_no_daemon_reports_it(void **state) {
