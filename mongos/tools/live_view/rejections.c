@@ -62,7 +62,7 @@ static void describe(struct search *x, bson_t *entry, const bson_t *record, cons
   char name[24];
   BCON_APPEND(entry, "error", BCON_UTF8(error_code_name((int32_t)doc_i64(step, "error", 0), name)), "command",
               BCON_UTF8(doc_str(record, "command", "")));
-  if (doc_doc(step, "stale", &stale)) (void)bson_concat(entry, &stale);
+  if (doc_doc(step, "stale", &stale)) bson_copy_to_excluding_noinit(&stale, entry, "chunk", NULL);
   if (has_ended && failure) BCON_APPEND(entry, "failure", BCON_UTF8(error_code_name(failure, name)));
   struct bson_array shards = BSON_ARRAY_BEGIN(entry, "retriedOn");
   // The list of shards is loaded, because the request has called a shard.

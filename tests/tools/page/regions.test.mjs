@@ -62,7 +62,7 @@ test('a fault of a region is one statement everywhere, and a distance explains a
 });
 
 for (const shards of [0, 1]) {
-  test(`"Lose a region" tells its story in ${shards ? 'a cluster' : 'a plain set'}`, longOnly(shards > 0), async t => {
+  test(`"Lose a region" tells its story in ${shards ? 'a cluster' : 'a plain set'}`, longOnly(), async t => {
     const cluster = await launch(t, { shards });
     await page.goto(`http://127.0.0.1:${cluster.port + (shards ? 0 : 3)}/`);
     await says('#state', healthy);
