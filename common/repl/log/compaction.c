@@ -280,8 +280,11 @@ bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t 
   uint64_t first = raft_log_oldest(r->log), low = first, high = r->apply.index + 1, at, begins, ends;
   while (low < high) {
     uint64_t middle = low + (high - low) / 2;
-    if (time_from(op, r, middle, high, &at, &begins, &ends) && ends < ts)
+    bool found = time_from(op, r, middle, high, &at, &begins, &ends);
+    if (found && ends < ts)
       low = at + 1;
+    else if (!found && at < high) // The read yields, so a snapshot has removed the entry, and all before it.
+      first = low = at + 1;
     else
       high = middle;
   }
