@@ -91,6 +91,10 @@ void recipient_resume(struct operation *op, void *recipient);
 [[nodiscard]] bool migration_release(struct operation *op, struct shard *sh, const char *ns, const char *session_id,
                                      const uint8_t id[16], enum decision decision, struct error *err);
 
+// Requests the donor's next batch, which between distant daemons has `factor` times the usual size. Returns NULL on an error.
+[[nodiscard]] const bson_t *recipient_fetch(struct operation *op, struct migration_recipient *r, const char *command,
+                                            int factor, struct error *err);
+
 // --- recipient_collection.c ---
 
 // Fetches the collection's UUID, options and indexes from the donor into r->collection and r->plan.
@@ -104,9 +108,6 @@ void recipient_resume(struct operation *op, void *recipient);
 
 // --- recipient_transfer.c ---
 
-// Requests the donor's next batch, which between distant daemons has `factor` times the usual size. Returns NULL on an error.
-[[nodiscard]] const bson_t *recipient_fetch(struct operation *op, struct migration_recipient *r, const char *command,
-                                            int factor, struct error *err);
 // Creates the staged file and a pending range deletion.
 [[nodiscard]] bool recipient_stage(struct operation *op, struct migration_recipient *r, struct error *err);
 // Copies the range's documents from the donor into the staged file.

@@ -7,7 +7,6 @@
 // - Every document was either cloned or captured as a change, and the donor reads a changed document when it sends it.
 // - A change replaces the document with its `_id`, so the order of changes to different documents does not matter.
 #include "common/base/invariant.h"
-#include "common/net/remote/links.h"
 #include "common/store/catalog/description.h"
 #include "shardd/migration/recipient.h"
 
@@ -54,18 +53,6 @@ enum {
   if (!local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, &task), err)) return false;
   r->file = file; // from here on, a failure may leave a staged file to clean up
   return write_commit(op, w, err);
-}
-
-// Each batch needs a round trip to the donor and one for its commit. Between distant daemons, batches of the usual size
-// would therefore limit the speed. A throttled migration keeps them, because it is meant to be slow.
-const bson_t *recipient_fetch(struct operation *op, struct migration_recipient *r, const char *command, int factor,
-                              struct error *err) {
-  bson_t *cmd = doc_of_str(op->arena, command, r->ns);
-  BSON_APPEND_UTF8(cmd, "sessionId", r->session_id);
-  if (link_longest_delay_ms() && !r->throttle) BSON_APPEND_INT32(cmd, "batchFactor", factor);
-  const bson_t *reply = NULL;
-  // The request is never retried, because the donor does not send the same batch twice.
-  return peer_call(op, r->sh, r->from_shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, err) ? reply : NULL;
 }
 
 // Returns the number of parallel fetches. A unique index allows only one writer, because displace() must see all staged

@@ -6,7 +6,7 @@
 #include "common/base/tunables.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/membership.h"
-#include "deploy/cli/cluster/region_layout.h"
+#include "deploy/cli/cluster/member_region.h"
 
 struct words {
   struct arena *arena;

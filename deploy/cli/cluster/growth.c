@@ -8,7 +8,7 @@
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
-#include "deploy/cli/cluster/region_layout.h"
+#include "deploy/cli/cluster/member_region.h"
 
 enum { CALL_MS = 60000, PATIENCE_MS = 60000, POLL_MS = 50, MAX_VOTERS = 7 };
 

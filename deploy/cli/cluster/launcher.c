@@ -27,6 +27,7 @@
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/process_watch.h"
 #include "deploy/cli/cluster/recovery.h"
+#include "deploy/cli/cluster/member_region.h"
 #include "deploy/cli/cluster/region_layout.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/set_page.h"

@@ -12,7 +12,7 @@
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/process_records.h"
-#include "deploy/cli/cluster/region_layout.h"
+#include "deploy/cli/cluster/member_region.h"
 
 enum { REPLY_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000 };
 

@@ -5,6 +5,7 @@
 #include "common/service/regions.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/cluster/member_region.h"
 
 enum { TAGS_MS = 10000, LOOK_AGAIN_MS = 20 };
 
@@ -33,20 +34,6 @@ bool region_layout_keep(struct arena *a, const struct settings *s, struct error 
   return settings_file_update(a, REGIONS_FILE, &text, err);
 }
 
-static size_t position_of(const struct member *m) {
-  return (size_t)(m - fleet_next(m->set->fleet, nullptr, m->set));
-}
-
-const char *member_dealt_region(struct arena *a, const struct member *m) {
-  return regions_deal(a, m->set->fleet->settings.regions, position_of(m));
-}
-
-const char *member_region(struct arena *a, const struct member *m) {
-  if (m->removed || m->set->removed) return nullptr;
-  if (!m->set->config) return member_dealt_region(a, m);
-  return region_in_config(m->set->config, m->configured_as ? m->configured_as : m->host);
-}
-
 static bool gets_tag(const struct roster_daemon *d) {
   return !d->is_router && !d->external && !d->retired && !d->member.arbiter;
 }
@@ -56,7 +43,7 @@ static bool awaits_tags(const struct roster *r, const struct settings *s) {
   for (size_t i = 0; i < r->all.n; i++) {
     const struct roster_daemon *d = r->all.items[i];
     if (gets_tag(d) && d->responds && election_primary(r, d->set) &&
-        regions_deal_again(r->arena, s->former_regions, s->regions, position_of(d->source),
+        regions_deal_again(r->arena, s->former_regions, s->regions, member_position(d->source),
                            doc_str(d->faults, REGION_FIELD, nullptr)))
       return true;
   }

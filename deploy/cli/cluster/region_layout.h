@@ -15,9 +15,4 @@
 // If the regions have changed, waits up to ten seconds for the new tags. Warns of the members that stay elsewhere. May yield.
 void region_layout_await(struct operation *op, struct fleet *f);
 
-// Returns the region that the option deals to one of the launcher's daemons, or NULL.
-const char *member_dealt_region(struct arena *a, const struct member *m);
-// Returns the daemon's region as the last known configuration has it, or NULL.
-const char *member_region(struct arena *a, const struct member *m);
-
 #endif
