@@ -59,7 +59,10 @@ for (const [regions, rollbacks] of [[['us', 'eu', 'ap'], false], [['us', 'eu', '
       shards: 2, members: 3, routers: regions.length, regions, rollbacks, ...rollbacks && { failoverTime: '3s' }, waitsForElections: true,
     });
     const load = { stopped: false, tallies: [] };
-    t.after(() => (load.stopped = true) && stop());
+    t.after(() => {
+      load.stopped = true;
+      return stop();
+    });
     const routers = (await cluster.status()).filter(d => d.state === 'router'), client = connect(cluster.uri), db = client.db('shop');
     await prepare(client.db('admin'), db, regions);
     for (const [i, region] of regions.entries()) await cluster.delay(`region:${region}`, 20 + 30 * i);
