@@ -63,7 +63,7 @@ export const steps = {
     await openView('sh1');
     await says('#why', `${old.name} was killed`);
     await says('#state', `${old.name} was killed`);
-    await says('#count', 'Step 1 of');
+    await says('#count', 'Step 1 of 5'); // Until the members' records arrive, the story has fewer steps.
     await showStep(3);
     await says('#sequence', 'connection');
     await counts('#logs .entry.unknown', 1);
