@@ -25,7 +25,8 @@ static void note_in_force(struct repl *r) {
 void region_tags_open(struct repl *r, const bson_t *note) {
   if (!regions_option) return;
   if (note) r->regions.former = string_new("%s", doc_str(note, "list", ""));
-  if (!r->id) note_in_force(r); // A new member gets its tag from the initiation, or from whoever adds it.
+  // A new member has no earlier list to apply, because its tag comes with the configuration that first includes it.
+  if (!r->id) note_in_force(r);
 }
 
 // Returns the region to which the option moves a member, or NULL. --initiate numbers the members by their positions.

@@ -244,7 +244,7 @@ static void step_clock(struct injector *in, struct machine *m) {
   }
 }
 
-// An arbiter has no tag, but it stands in a region too.
+// Compares the positions instead of the tags, so that the loss of a region includes its arbiter, which has no tag.
 static bool share_region(const struct member_daemon *a, const struct member_daemon *b) {
   return a->member % scenario.regions == b->member % scenario.regions;
 }
