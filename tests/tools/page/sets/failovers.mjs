@@ -1,6 +1,7 @@
 // Causes faults from outside the page, and compares the replica set view with the members' own reports.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../../support/cluster.mjs';
 import { bin } from '../../../support/environment.mjs';
@@ -153,6 +154,7 @@ export const steps = {
     const { name } = await primaryOf('sh1');
     await says('#state', 'Every replica set has a primary');
     await press('Live');
+    await sleep(1000); // The live logs give way only to an outage that begins after the click.
     await cluster.kill(name);
     await says('body:not(.present) #lessons', 'shows a new primary');
     await snapAll('set-no-majority');
