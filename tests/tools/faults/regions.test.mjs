@@ -5,7 +5,6 @@ import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { quickToo } from '../../support/environment.mjs';
 import { commandsOn } from '../../support/fault-commands.mjs';
-import { assertFormat } from '../../support/formats.mjs';
 import { Cluster, initiate } from '../../support/manual-cluster.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work, write } from '../../support/program.mjs';
@@ -80,6 +79,7 @@ test('the faults on a region under a launcher', async t => {
   });
 
   await t.test('a cut leaves the links inside the region alone', async () => {
+    const { assertFormat } = await import('../../support/formats.mjs'); // The quick tests lack its packages.
     const cut = await cluster.cut('region:us');
     assertFormat('Outcome', cut);
     assert.match(cut.text, /^Region us is cut from the other daemons\. cfg-[23] and sh1-[23] are the new primaries\.$/);
