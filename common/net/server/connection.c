@@ -44,7 +44,8 @@ enum {
   EARLY_BYTES = 256 * 1024,   // the limit for reading ahead of the running request
   OUTPUT_BYTES = 1024 * 1024, // the next request waits while more than this is unsent
   KEEPALIVE_SECONDS = 120,
-  PROBE_BYTES = 4096, // a larger request cannot be a ping or a hello
+  WITHHOLDING_MS = 2000, // delivery_withhold()
+  PROBE_BYTES = 4096,    // a larger request cannot be a ping or a hello
 };
 
 static void proceed(struct connection *c);
@@ -332,7 +333,15 @@ static bool outlasts_silence(struct connection *c) {
   return !c->silenced;
 }
 
+static void await_closing(struct connection *c) {
+  bool timed_out;
+  c->op->deadline_ms = OPERATION_NO_DEADLINE; // The command has finished, so its maxTimeMS no longer applies.
+  while (!c->gone && event_wait_for(c->op, &c->resumed, WITHHOLDING_MS, &timed_out, NULL)) continue;
+  if (!c->gone) close_socket(c);
+}
+
 void connection_await_turn(struct connection *c) {
+  if (c->is_withheld) await_closing(c);
   if (outlasts_silence(c)) fiber_join_writers(c->server->loop);
 }
 

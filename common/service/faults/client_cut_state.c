@@ -5,6 +5,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc_array.h"
 #include "common/net/server/client_cuts.h"
+#include "common/service/faults/closing_notice.h"
 #include "common/service/faults/fault_records.h"
 #include "common/service/faults/fault_timers.h"
 
@@ -50,8 +51,9 @@ bool client_cut_run(struct request *r, int64_t for_ms, bson_t *reply, struct err
   if (!client_cut_check(r->coll, err)) return false;
   const char *application = client_cut_application(r->coll);
   if (!doc_bool(r->body, "cut", false)) return BSON_APPEND_BOOL(reply, "changed", repair_matching(r->op, application));
-  if (!client_cuts_set(application, doc_bool(r->body, "close", false) ? CLIENTS_CLOSED : CLIENTS_SILENCED, err))
-    return false;
+  bool closes = doc_bool(r->body, "close", false);
+  if (closes) closing_notice_give(r->op, (struct closing_notice){r->conn, application});
+  if (!client_cuts_set(application, closes ? CLIENTS_CLOSED : CLIENTS_SILENCED, err)) return false;
   fault_timer_set(r->op->loop, (struct fault_key){"cut", r->coll}, for_ms, repair);
   fault_record_field("clientCuts", client_cut_append_state);
   log_warn("NETWORK", "Cut off clients on request", "from:s", r->coll);

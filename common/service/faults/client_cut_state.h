@@ -1,4 +1,4 @@
-// The command that cuts applications off this daemon (common/net/server/client_cuts.h). No function yields.
+// The command that cuts applications off this daemon (common/net/server/client_cuts.h). Only client_cut_run() yields.
 #ifndef SHARDLET_FAULTS_CLIENT_CUT_STATE_H
 #define SHARDLET_FAULTS_CLIENT_CUT_STATE_H
 

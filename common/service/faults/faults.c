@@ -17,6 +17,7 @@
 #include "common/net/remote/unreached.h"
 #include "common/net/server/daemon_stream.h"
 #include "common/service/faults/client_cut_state.h"
+#include "common/service/faults/closing_notice.h"
 #include "common/service/faults/cut_state.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/faults/election_times.h"
@@ -190,7 +191,14 @@ static void end_write_stall(struct operation *op, struct fault_key key) {
   if (!begin_fault(r, &for_ms, err)) return false;
   if (other)
     fault_timer_set(r->op->loop, (struct fault_key){strcmp(fault, "pause") ? "kill" : "pause", other}, for_ms, NULL);
-  return other || self_halt_after_reply(r, fault, for_ms, err);
+  return other || self_halt_after_reply(r->op, r, fault, for_ms, err);
+}
+
+[[nodiscard]] static bool before_kill_command(struct request *r, bson_t *reply, struct error *err) {
+  if (!faults_check_allowed(r, err)) return false;
+  r->waited = true;
+  closing_notice_give(r->op, (struct closing_notice){r->conn, "", .is_crash = true});
+  return true;
 }
 
 [[nodiscard]] static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
@@ -294,6 +302,8 @@ const struct command fault_commands[] = {
      "Ends this process at once, as in a crash."},
     {"_shardletHalt", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, halt_command,
      "Kills, stops or pauses this process for some time, after the reply."},
+    {"_shardletBeforeKill", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, before_kill_command,
+     "Announces that the launcher is about to kill this process."},
     {"_shardletHold", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, hold_command,
      "Sets, advances, releases or reports the hold of this process."},
     {0},

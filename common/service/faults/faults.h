@@ -18,6 +18,8 @@
 //   clientCuts       [{app, close}], without `app` for the cut of all clients
 //   timers           see fault_timers.h
 //   changes          see fault_records.h
+//   region           the daemon's own region
+//   linkDelays       see link_delays.h
 //
 // A member also reports the fields of election_times.h.
 #ifndef SHARDLET_SERVICE_FAULTS_H

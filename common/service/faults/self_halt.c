@@ -8,6 +8,7 @@
 #include "common/net/scripts/workers.h"
 #include "common/net/server/last_reply.h"
 #include "common/service/daemon.h"
+#include "common/service/faults/closing_notice.h"
 #include "common/service/faults/self_restart.h"
 
 static struct loop *loop; // is set from the request until the daemon runs again
@@ -37,7 +38,8 @@ static void halt(int) {
   daemon_shutdown(loop);
 }
 
-bool self_halt_after_reply(struct request *r, const char *fault, int64_t for_ms, struct error *err) {
+bool self_halt_after_reply(struct operation *op, struct request *r, const char *fault, int64_t for_ms,
+                           struct error *err) {
   if (!r->conn || (strcmp(fault, "kill") != 0 && strcmp(fault, "stop") != 0 && strcmp(fault, "pause") != 0))
     return error_set(err, ERR_BadValue, "%s takes 'kill', 'stop' or 'pause' from a client", r->name);
   if (loop) return error_set(err, ERR_ConflictingOperationInProgress, "It is already stopping.");
@@ -46,6 +48,7 @@ bool self_halt_after_reply(struct request *r, const char *fault, int64_t for_ms,
   bson_strncpy(pending.fault, fault, sizeof pending.fault);
   connection_postpone_cuts(r->conn);
   connection_call_after_reply(r->conn, halt, 0);
+  if (!strcmp(fault, "kill")) closing_notice_give(op, (struct closing_notice){r->conn, "", .is_crash = true});
   return true;
 }
 

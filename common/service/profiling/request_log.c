@@ -25,6 +25,7 @@ static const struct ring_rules rules = {.records = 1024, .kept = 20, .repeat_ms 
 static struct record_ring ring = {.rules = &rules};
 static int64_t started_ms;
 static request_observer *observer;
+static bool has_served;
 
 void request_log_start(void) {
   started_ms = clock_wall_ms();
@@ -32,6 +33,10 @@ void request_log_start(void) {
 
 int64_t request_log_uptime_ms(void) {
   return clock_wall_ms() - started_ms;
+}
+
+bool request_log_has_served(void) {
+  return has_served;
 }
 
 void request_log_observe(request_observer *fn) {
@@ -241,6 +246,7 @@ void request_log_end(struct request *r, const bson_t *reply) {
   int32_t code = reply_first_error(reply);
   bool slow = now_us - t->start_us >= TRACE_SLOW_US && !awaits_data(r);
   bool troubled = code || slow || t->remarkable || asks_for_record(r);
+  if (!has_served) has_served = request_is_from_application(r) && !request_is_from_own_client(r);
   if (observer) observer(t, reply, code, now_us);
   if (!t->notices.connection) {
     if (troubled) keep_record(t, now_us, reply, code);

@@ -17,6 +17,8 @@
 // Notes the start of the process.
 void request_log_start(void);
 int64_t request_log_uptime_ms(void);
+// Returns true if this process has finished a request of a user's application, other than a handshake.
+bool request_log_has_served(void);
 // Begins the trace of a request in r->trace, once its command is known. Does nothing for a handshake or a login,
 // because a monitor's hello never ends.
 void request_log_begin(struct request *r);

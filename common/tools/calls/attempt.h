@@ -29,7 +29,7 @@ enum attempt_flags : uint16_t {
   // The reasons why the client has no reply. If it leaves just after the error MaxTimeMSExpired, the log repeats the attempt
   // with its code and ATTEMPT_LEFT.
   ATTEMPT_LEFT = 1 << 9,     // the client has closed the connection
-  ATTEMPT_DROPPED = 1 << 10, // the daemon has closed it
+  ATTEMPT_DROPPED = 1 << 10, // the daemon has closed it, or it is about to if the attempt is running
   ATTEMPT_RUNNING = 1 << 11,
   // It was running when its daemon was last seen. Only the reader sets this flag, and it also clears ATTEMPT_RUNNING if that
   // process has ended.

@@ -9,6 +9,7 @@
 #include "common/net/server/client_cuts.h"
 #include "common/net/server/cut.h"
 #include "common/net/server/delivery.h"
+#include "common/service/faults/closing_notice.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/request_log.h"
 #include "common/tools/calls/describe_attempt.h"
@@ -20,6 +21,8 @@ enum {
   UNREAD_US = 10000000,
   GRACE_US = 5000000,
   RACE_US = 250000, // a busy client can need this long to close a connection
+  NEXT_FETCH_MS = 300,
+  ARRIVAL_MS = 10,
   OWN_CLIENT = -1,
 };
 
@@ -37,6 +40,10 @@ static struct attempt_log {
     int64_t last; // the number of its latest attempt, or -1
   } connections[CACHED_CONNECTIONS];
 } *current; // NULL while nobody watches
+
+static int64_t fetched_us;
+static size_t n_waiting_kills;
+static struct event last_fetch;
 
 static int find_application(const struct request *r) {
   if (request_is_from_own_client(r)) return OWN_CLIENT;
@@ -67,6 +74,7 @@ static void expire(int64_t now_us) {
   if (current->is_in_grace) {
     request_log_observe(NULL);
     delivery_observe_ends(NULL);
+    closing_notice_observe(NULL);
     map_free(current->by_name, NULL);
     free(current);
     current = NULL;
@@ -91,12 +99,32 @@ static void correct_last_attempt(uint64_t connection) {
   current->ring[current->next++ % CAPACITY] = a;
 }
 
+static void await_last_requests(struct operation *op, const struct connection *any, const char *application) {
+  delivery_withhold(any, application);
+  (void)op_sleep(op, ARRIVAL_MS, NULL);
+}
+
+static void prepare_closing(struct operation *op, const struct closing_notice *notice) {
+  static_assert(NEXT_FETCH_MS + ARRIVAL_MS < CLOSING_NOTICE_MS);
+  bool timed_out;
+  if (clock_mono_us() - fetched_us > NEXT_FETCH_MS * 1000L) return; // The reader has left.
+  if (!notice->is_crash) {
+    await_last_requests(op, notice->sender, notice->application);
+    return;
+  }
+  n_waiting_kills++;
+  (void)event_wait_for(op, &last_fetch, NEXT_FETCH_MS, &timed_out, NULL);
+  n_waiting_kills--;
+  (void)op_sleep(op, 1, NULL); // The fetch sends its reply meanwhile.
+}
+
 static void start(void) {
   current = object_new(sizeof *current);
   current->id = (int64_t)(random_u64() >> 1) | 1;
   current->by_name = map_new();
   request_log_observe(add_attempt);
   delivery_observe_ends(correct_last_attempt);
+  closing_notice_observe(prepare_closing);
 }
 
 static void append_attempts(bson_t *reply, const char *field, const void *attempts, size_t bytes) {
@@ -122,8 +150,11 @@ static void append_applications(struct loop *l, int64_t known, bson_t *reply) {
   if (is_cut) BSON_APPEND_BOOL(reply, "cut", true);
 }
 
-void attempt_log_reply(struct loop *l, const bson_t *request, bson_t *reply) {
-  int64_t now_us = clock_mono_us();
+void attempt_log_reply(struct request *r, bson_t *reply) {
+  const bson_t *request = r->body;
+  bool precedes_kill = n_waiting_kills && r->conn;
+  if (precedes_kill) await_last_requests(r->op, r->conn, "");
+  int64_t now_us = fetched_us = clock_mono_us();
   if (!current) start();
   current->expires_us = now_us + UNREAD_US;
   current->is_in_grace = false;
@@ -136,9 +167,12 @@ void attempt_log_reply(struct loop *l, const bson_t *request, bson_t *reply) {
               "uptimeMs", BCON_INT64(request_log_uptime_ms()), "next", BCON_INT64(first + n));
   append_attempts(reply, "ended", &current->ring[first % CAPACITY], (size_t)n * sizeof *current->ring);
   if (first > wanted) BSON_APPEND_INT64(reply, "overwritten", first - wanted);
-  if (first + n < current->next)
+  if (!continues && request_log_has_served()) BSON_APPEND_BOOL(reply, "missed", true);
+  if (first + n < current->next) {
     BSON_APPEND_BOOL(reply, "more", true);
-  else
-    append_running(l, now_us, reply);
-  append_applications(l, continues ? doc_i64(request, "names", 0) : 0, reply);
+  } else {
+    append_running(r->op->loop, now_us, reply);
+    if (precedes_kill) event_signal(&last_fetch);
+  }
+  append_applications(r->op->loop, continues ? doc_i64(request, "names", 0) : 0, reply);
 }

@@ -4,7 +4,11 @@
 // sees only a quick success, and it cannot know that the command continues a call. An entry has hashes, but no values.
 //
 // The first fetch starts the log, and it ends when nobody has fetched it for some seconds. It is a ring of 8 MB, and it
-// tells 255 applications apart. No function yields.
+// tells 255 applications apart.
+//
+// Most commands take less time than passes between two fetches, so a crash would hide them. An announced kill
+// (closing_notice.h) therefore waits for the next fetch. The daemon then withholds its replies to applications, and the fetch
+// lists their requests as running. It first waits 10 ms for the requests that are on their way, as does a closing cut.
 #ifndef SHARDLET_TOOLS_CALLS_ATTEMPT_LOG_H
 #define SHARDLET_TOOLS_CALLS_ATTEMPT_LOG_H
 
@@ -17,12 +21,15 @@
 //   nowUs         the time of clock_mono_us()
 //   uptimeMs      the age of the process
 //   ended         the attempts from number `next` on, as an array of struct call_attempt in binary data
+//   missed        true if the log is new to the reader, and applications have had replies before it
 //   next          the number of the following attempt
 //   overwritten   the number of requested attempts that the ring has lost, if any
 //   more          true if further attempts have ended. `running` is then missing.
 //   running       the attempts that are running, like `ended`
 //   applications  the names from position `names` on
 //   cut           true if an injected cut keeps one of these applications from the daemon
-void attempt_log_reply(struct loop *l, const bson_t *request, bson_t *reply);
+//
+// Yields only before a kill.
+void attempt_log_reply(struct request *r, bson_t *reply);
 
 #endif

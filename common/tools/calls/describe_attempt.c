@@ -193,6 +193,8 @@ static void describe_connection(const struct request *r, const bson_t *reply, st
     a->end_us = BSON_MAX(a->start_us, BSON_MIN(d.at_us, a->end_us));
   } else if (reply && bson_empty(reply)) {
     a->flags |= ATTEMPT_DROPPED; // by a fail point or a chaos fault
+  } else if (!reply && delivery_is_withheld(r->conn)) {
+    a->flags |= ATTEMPT_DROPPED;
   }
 }
 

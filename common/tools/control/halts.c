@@ -31,7 +31,7 @@ static bool is_halting(const bson_t *faults) {
 [[nodiscard]] static bool halt(struct operation *op, const struct controller *c, struct roster_daemon *d,
                                const char *fault, int64_t for_ms, struct error *err) {
   bson_t *command = ARENA_BCON(op->arena, "_shardletHalt", BCON_UTF8(fault), "forMs", BCON_INT64(for_ms));
-  bool ok = is_this_process(d) ? self_halt_after_reply(c->client, fault, for_ms, err)
+  bool ok = is_this_process(d) ? self_halt_after_reply(op, c->client, fault, for_ms, err)
                                : daemon_call(op, d, command, CALL_MS, NULL, err);
   if (!ok) return error_prefix(err, "%s", d->name);
   d->responds = false; // A probe of a paused daemon would only delay the reply.

@@ -14,7 +14,7 @@
 }
 
 [[nodiscard]] static bool run_attempts(struct request *r, bson_t *reply, struct error *err) {
-  attempt_log_reply(r->op->loop, r->body, reply);
+  attempt_log_reply(r, reply);
   return true;
 }
 

@@ -11,6 +11,7 @@
 #include "common/tools/control/region_reply.h"
 #include "common/tools/control/requests.h"
 #include "common/tools/control/target.h"
+#include "common/service/faults/closing_notice.h"
 #include "common/service/faults/fault_timers.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/fleet_controller.h"
@@ -266,6 +267,14 @@ struct signals {
   struct error err; // its code is 0 unless a signal has failed
 };
 
+// A daemon that `watch` observes first reports the requests that will die with it. The kill follows even if it does not reply.
+static void announce_kill(struct operation *op, size_t i, void *action) {
+  const struct action *x = action;
+  const struct member *m = x->asked.members[i];
+  if (m->set == x->fleet->entry && member_reachable(m))
+    (void)member_ask(op, m, "_shardletBeforeKill", CLOSING_NOTICE_MS, NULL, &(struct error){});
+}
+
 static void signal_target(struct operation *op, size_t i, void *ctx) {
   struct signals *s = ctx;
   struct member *m = s->action->done.members[i];
@@ -299,6 +308,7 @@ static const char *complete_halt(struct operation *op, const struct action *x, i
   if (!x->what) return target_fail_missing(fleet_roster(a, x->fleet, NULL), fault, err);
   if (!for_ms && !check_repairable(x, err)) return false;
   if (signal == SIGTERM && !check_not_restarting(&x->asked, err)) return false;
+  if (signal == SIGKILL) op_parallel(op, x->asked.n, announce_kill, x);
   x->fault = (struct disturbance){clock_mono_us(), for_ms, kills};
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];

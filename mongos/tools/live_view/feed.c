@@ -117,7 +117,7 @@ static uint64_t add_events(struct buf *lines, const struct journal *j, uint64_t 
   struct router *rt = router_of(r);
   const char *id = doc_str(r->body, "of", rt->host_port);
   if (!strcmp(id, rt->host_port)) {
-    attempt_log_reply(r->op->loop, r->body, reply);
+    attempt_log_reply(r, reply);
     return BSON_APPEND_UTF8(reply, "router", id);
   }
   if (!check_access(rt->view, r, err) || !observes(rt->view, id, true, err)) return false;

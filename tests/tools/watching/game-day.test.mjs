@@ -65,6 +65,31 @@ test('the report outlives a router, and keeps its requests', quickToo(), async t
   for (const file of ['day.md', 'day.html']) assert.match(read(file), /&lt;shop&gt;: .*1 call, of which at least 1 failed/);
 });
 
+// No call takes 100 ms, so none of them is likely to be running at an ordinary fetch.
+for (const [fault, options] of [
+  ['kill mongos-1', { shards: 1, routers: 2 }], ['kill rs0-primary', { shards: 0, members: 3 }],
+  ['cut mongos --from app:shop --close --for 1s', { shards: 1 }], ['kill mongos --for 1s', undefined],
+]) {
+  test(`the quick calls that fail at '${fault}' exceed a limit`, async t => {
+    if (!options) process.env.SHARDLET_SELF_RESTART = '1';
+    t.after(() => delete process.env.SHARDLET_SELF_RESTART);
+    const { uri } = options ? (await launch(t, options)).cluster : await startWithoutLauncher(t, {});
+    const client = new MongoClient(uri, { appName: 'shop', retryWrites: false, minPoolSize: 16 }), orders = client.db('shop').collection('orders');
+    t.after(() => client.close());
+    await orders.insertOne({});
+    let running = true, failed = 0;
+    const load = Promise.all(Array.from({ length: 16 }, async () => {
+      while (running) await orders.insertOne({}).catch(() => failed++);
+    }));
+    const watch = ['watch', '--uri', uri, '--limit=shop:failed=0', '--report=quick.json'];
+    await expectExit(1, [...watch, '--', 'sh', '-c', `sleep 0.5; shardlet ${fault}; sleep 2`]).finally(() => { running = false; });
+    await load;
+    const [reported] = reportIn('quick.json').applications;
+    assert.ok(reported.failed > 0 && reported.failed <= failed, `${reported.failed} of ${failed} failures were reported`);
+    t.diagnostic(`${reported.failed} of ${failed} failures were reported`);
+  });
+}
+
 test('limits decide the exit code, and an earlier report is compared', async t => {
   const { cluster, watch } = await launch(t, { shards: 0, members: 1 });
   write('load.mjs', `await using client = new (await import('mongodb')).MongoClient('${cluster.uri}', { appName: 'shop' });
@@ -82,14 +107,14 @@ test('limits decide the exit code, and an earlier report is compared', async t =
 test('without a launcher, a command keeps its row although it kills the daemons that have run it', async t => {
   const { uri } = await startWithoutLauncher(t, { routers: 2 });
   const script = `shardlet cut --uri=${uri} mongos --from 'app:a b' --json --for 1ms; shardlet kill nobody --for 1s
-    shardlet kill cfg --for 1ms; shardlet kill mongos --for 1ms --uri ${uri}; sleep 1; until shardlet status; do sleep 0.2; done; until [ -e seen ]; do sleep 0.1; done`;
+    shardlet kill cfg --for 1ms; shardlet kill mongos --for 1s --uri ${uri}; sleep 1; until shardlet status; do sleep 0.2; done; until [ -e seen ]; do sleep 0.1; done`;
   const run = start(program, ['watch', '--uri', uri, '--report=all.json', '--', 'sh', '-c', script]);
   t.after(() => run.child.kill('SIGKILL'));
   await until(() => /connection was lost/.test(run.output.stdout), 'the return of a router');
   write('seen', '');
   await run.done;
   assert.deepEqual(reportIn('all.json').incidents.flatMap(({ command }) => command ?? []),
-    ["cut mongos --from 'app:a b' --for 1ms", 'kill cfg --for 1ms', 'kill mongos --for 1ms']);
+    ["cut mongos --from 'app:a b' --for 1ms", 'kill cfg --for 1ms', 'kill mongos --for 1s']);
 });
 
 test('each way to end a run gives a report', async t => {

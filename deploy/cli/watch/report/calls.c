@@ -66,12 +66,19 @@ static void add_gap(const struct source *s, int64_t start_us, int64_t end_us, co
   call_tally_gap(s->calls->tally, start_us, end_us, arena_printf(a, "%s %s", s->name, predicate));
 }
 
+// In such a gap, the daemon was running and may have served retries.
+static void add_unobserved(const struct source *s, int64_t start_us, int64_t end_us, const char *predicate) {
+  add_gap(s, start_us, end_us, predicate);
+  call_tally_unobserved(s->calls->tally, start_us, end_us);
+}
+
 // Gives up the source's running attempts and the time since its last reply.
 static void end_source(struct arena *a, struct source *s, int64_t now_us) {
   const struct daemon_state *d = map_gets(s->calls->feed->evidence->by_id, s->id);
   char code[24];
-  attempt_order_lose(s->calls->order, s->attempts,
-                     d->state == DAEMON_KILLED || d->state == DAEMON_ENDED || d->state == DAEMON_UNREACHABLE);
+  bool has_died = d->state == DAEMON_KILLED || d->state == DAEMON_ENDED || d->state == DAEMON_UNREACHABLE;
+  attempt_order_lose(s->calls->order, s->attempts, has_died);
+  if (!has_died) call_tally_unobserved(s->calls->tally, s->replied_us, now_us);
   add_gap(s, s->replied_us, now_us,
           s->refusal ? arena_printf(a, "refused to show its calls (%s).", error_code_name(s->refusal, code))
                      : "stopped answering, so its last calls are missing, and so are those that could not reach it.");
@@ -81,6 +88,7 @@ static void end_source(struct arena *a, struct source *s, int64_t now_us) {
 static void note_gaps(struct source *s, const bson_t *reply, int64_t now_us) {
   const struct daemon_state *d = map_gets(s->calls->feed->evidence->by_id, s->id);
   int64_t born_us = now_us - doc_i64(reply, "uptimeMs", 0) * 1000;
+  if (doc_has(reply, "missed")) call_tally_unobserved(s->calls->tally, BSON_MAX(s->replied_us, born_us), now_us);
   if (!s->log && s->calls->has_started) {
     add_gap(s, BSON_MAX(s->replied_us, born_us), now_us, "was not observed yet, so its first calls may be missing.");
   } else if (s->log && s->log != doc_i64(reply, "log", 0)) {
@@ -91,7 +99,7 @@ static void note_gaps(struct source *s, const bson_t *reply, int64_t now_us) {
   } else if (s->log && now_us - s->replied_us > SILENT_US) {
     add_gap(s, s->replied_us, now_us, "did not answer for a time, so calls that could not reach it are missing.");
   }
-  if (doc_has(reply, "overwritten")) add_gap(s, s->replied_us, now_us, "had more calls than it could keep.");
+  if (doc_has(reply, "overwritten")) add_unobserved(s, s->replied_us, now_us, "had more calls than it could keep.");
   if (doc_has(reply, "cut"))
     add_gap(s, s->replied_us, now_us, "was cut off from clients, so calls that could not reach it are missing.");
   if (d && doc_has(d->faults, "delayMs"))
@@ -135,7 +143,7 @@ static int64_t take_reply(struct arena *a, struct source *s, const bson_t *reply
   batch.ended = read_attempts(a, s, reply, "ended", &batch.n_ended);
   batch.running = read_attempts(a, s, reply, "running", &batch.n_running);
   if (!attempt_order_add(s->calls->order, s->attempts, &batch))
-    add_gap(s, s->replied_us, now_us, "reported some attempts too late to tell whether they were retried.");
+    add_unobserved(s, s->replied_us, now_us, "reported some attempts too late to tell whether they were retried.");
   s->replied_us = batch.now_us;
   if (batch.has_more) return 0;
   s->tried_us = sent_us;
@@ -309,8 +317,7 @@ void calls_stop(struct operation *op, struct calls *c, struct call_span active) 
     if (s->replied_us < end_us && !s->has_ended) end_source(op->arena, s, end_us);
   attempt_order_finish(c->order);
   call_joiner_finish(c->joiner);
-  c->tally->end_ms = c->tally->start_ms + (end_us - c->tally->start_us) / 1000;
-  c->tally->active = active;
+  call_tally_finish(c->tally, c->tally->start_ms + (end_us - c->tally->start_us) / 1000, active);
 }
 
 struct call_results calls_measure(struct arena *a, const struct calls *c, const struct call_span *spans, size_t n) {

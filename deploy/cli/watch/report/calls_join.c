@@ -123,7 +123,7 @@ static enum call_outcome outcome_of(const struct open_call *c) {
   bool is_brief = c->call.end_us - c->call.start_us < TRACE_SLOW_US && c->call.attempts == 1;
   if (a->kind == ATTEMPT_ABORT || is_barely_seen(a) || c->has_unknown_end) return CALL_ABANDONED;
   if (a->flags & ATTEMPT_LEFT) return is_brief ? CALL_CANCELED : CALL_FAILED;
-  if (a->flags & ATTEMPT_DROPPED) return CALL_FAILED;
+  if (a->flags & ATTEMPT_DROPPED) return a->flags & ATTEMPT_LOST ? CALL_LOST : CALL_FAILED;
   if (a->flags & NO_REPLY) return is_brief ? CALL_ABANDONED : was_lost_with_daemon(c) ? CALL_LOST : CALL_UNFINISHED;
   if (a->code) return a->flags & ATTEMPT_OWN_ERROR ? CALL_OWN_ERROR : CALL_FAILED;
   return a->flags & ATTEMPT_IN_TRANSACTION && a->kind != ATTEMPT_COMMIT ? CALL_ABANDONED : CALL_SUCCEEDED;

@@ -63,6 +63,15 @@ void call_tally_gap(struct call_tally *t, int64_t start_us, int64_t end_us, cons
   ARENA_PUSH(t->arena, t->gaps, t->n_gaps, t->gaps_capacity, gap);
 }
 
+void call_tally_unobserved(struct call_tally *t, int64_t start_us, int64_t end_us) {
+  struct call_span span = {wall_ms(t, start_us), wall_ms(t, end_us)};
+  if (t->n_unobserved == MAX_GAPS) {
+    struct call_span last = t->unobserved[--t->n_unobserved];
+    span = (struct call_span){BSON_MIN(last.start_ms, span.start_ms), BSON_MAX(last.end_ms, span.end_ms)};
+  }
+  ARENA_PUSH(t->arena, t->unobserved, t->n_unobserved, t->unobserved_capacity, span);
+}
+
 // --- cells ---
 
 static bool is_troubled(const struct cell_key *k) {
@@ -176,27 +185,8 @@ static void note_start(struct tally_application *app, enum call_kind kind, uint3
   if (app->first_ticks[kind] < 0 || tick < app->first_ticks[kind]) app->first_ticks[kind] = tick;
 }
 
-// A driver retries as soon as it has a server. If the daemon returns, it can serve that retry before its log has begun. The
-// retry is therefore certain not to have come only if another daemon has served the application well before that.
-static bool has_missed_its_retry(const struct call_tally *t, const struct joined_call *call) {
-  const struct tally_application *app = &t->applications[call->application];
-  int64_t lost_ms = wall_ms(t, call->end_us);
-  size_t tick = tick_of(t, call->end_us) + UNSEEN_TICKS;
-  while (tick < app->capacity && !(app->completions[tick] & 1 << call->kind)) tick++;
-  for (const struct call_gap *g = t->gaps; tick < app->capacity && g < t->gaps + t->n_gaps; g++)
-    if (g->start_ms <= lost_ms + TICK_MS && t->start_ms + (int64_t)tick * TICK_MS + RETRY_MS < g->end_ms) return true;
-  return false;
-}
-
-void call_tally_add(void *tally, const struct joined_call *call) {
-  struct call_tally *t = tally;
+static void count_call(struct call_tally *t, const struct joined_call *call) {
   struct tally_application *app = &t->applications[call->application];
-  struct joined_call unfinished;
-  if (call->outcome == CALL_LOST && call->is_retryable && !has_missed_its_retry(t, call)) {
-    unfinished = *call;
-    unfinished.outcome = CALL_UNFINISHED;
-    call = &unfinished;
-  }
   uint32_t first_tick = tick_of(t, call->start_us), last_tick = tick_of(t, call->end_us);
   if (!app->points) app->points = arena_zalloc(t->arena, SERIES_POINTS * sizeof *app->points);
   note_start(app, call->kind, first_tick);
@@ -210,4 +200,33 @@ void call_tally_add(void *tally, const struct joined_call *call) {
   if (!call->count && call->end_us - call->start_us < TRACE_SLOW_US) return;
   count_in_cell(t, call);
   count_in_series(t, app, call);
+}
+
+void call_tally_add(void *tally, const struct joined_call *call) {
+  struct call_tally *t = tally;
+  if (call->outcome == CALL_LOST && call->is_retryable)
+    ARENA_PUSH(t->arena, t->lost, t->n_lost, t->lost_capacity, *call);
+  else
+    count_call(t, call);
+}
+
+// A driver retries as soon as it has a server. The retry is therefore certain not to have come if the application has been served
+// again, and all daemons were observed until shortly after that.
+static bool has_missed_its_retry(const struct call_tally *t, const struct joined_call *call) {
+  const struct tally_application *app = &t->applications[call->application];
+  size_t tick = tick_of(t, call->end_us) + UNSEEN_TICKS;
+  while (tick < app->capacity && !(app->completions[tick] & 1 << call->kind)) tick++;
+  int64_t lost_ms = wall_ms(t, call->end_us), due_ms = t->start_ms + (int64_t)tick * TICK_MS + RETRY_MS;
+  for (size_t i = 0; i < t->n_unobserved; i++)
+    if (t->unobserved[i].start_ms <= due_ms && t->unobserved[i].end_ms >= lost_ms) return false;
+  return tick < app->capacity && due_ms < t->end_ms;
+}
+
+void call_tally_finish(struct call_tally *t, int64_t end_ms, struct call_span active) {
+  t->end_ms = end_ms;
+  t->active = active;
+  for (size_t i = 0; i < t->n_lost; i++) {
+    if (!has_missed_its_retry(t, &t->lost[i])) t->lost[i].outcome = CALL_UNFINISHED;
+    count_call(t, &t->lost[i]);
+  }
 }

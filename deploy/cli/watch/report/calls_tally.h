@@ -48,7 +48,7 @@ struct tally_application {
 struct call_tally {
   struct arena *arena;
   int64_t start_ms, start_us; // the wall time of tick 0, and its time on the clock of the calls
-  int64_t end_ms;             // the owner sets it and `active` at the end of the run
+  int64_t end_ms;             // call_tally_finish() sets it and `active`
   struct call_span active;
   struct tally_application applications[CALLS_MAX_APPLICATIONS + 1];
   size_t n_applications;
@@ -58,8 +58,11 @@ struct call_tally {
   uint32_t point_ticks; // the step of all time series
   // internal:
   size_t cells_capacity, gaps_capacity;
-  uint32_t grains[2]; // the intervals of the quick successes and of the other calls, in ticks
-  uint32_t *recent;   // the positions of recent cells, by the hash of their key
+  uint32_t grains[2];           // the intervals of the quick successes and of the other calls, in ticks
+  uint32_t *recent;             // the positions of recent cells, by the hash of their key
+  struct joined_call *lost;     // the calls that were lost with a daemon, and whose retry has not been seen
+  struct call_span *unobserved; // see call_tally_unobserved()
+  size_t n_lost, lost_capacity, n_unobserved, unobserved_capacity;
 };
 
 struct call_tally *call_tally_new(struct arena *a, int64_t start_ms, int64_t start_us); // It is freed with the arena.
@@ -68,6 +71,10 @@ uint8_t call_tally_application(struct call_tally *t, const char *name);
 call_receiver call_tally_add; // Its context is the tally.
 // Notes that evidence is missing. The text is copied.
 void call_tally_gap(struct call_tally *t, int64_t start_us, int64_t end_us, const char *text);
+// Notes that a daemon may have served calls in this time without reporting them, so that a retry can be missing.
+void call_tally_unobserved(struct call_tally *t, int64_t start_us, int64_t end_us);
+// Ends the run, after its last call and gap. `active` is described at calls_stop().
+void call_tally_finish(struct call_tally *t, int64_t end_ms, struct call_span active);
 void tally_point_add(struct tally_point *to, const struct tally_point *from);
 
 #endif

@@ -30,7 +30,7 @@ static void begin(void) {
 static struct call_results measure(int64_t end_ms, const struct call_span *spans, size_t n) {
   attempt_order_finish(order);
   call_joiner_finish(joiner);
-  tally->active.end_ms = tally->end_ms = end_ms;
+  call_tally_finish(tally, end_ms, (struct call_span){tally->active.start_ms, end_ms});
   return call_tally_measure(memory, tally, stories, spans, n);
 }
 
@@ -246,6 +246,7 @@ static const char *after_loss(int flags, bool has_died, struct call_attempt late
   assert_true(reply(1, 20000, LIST(later), NULL, 0));
   attempt_order_lose(order, routers[0], has_died);
   call_tally_gap(tally, 1000000, 10000000, "The router ended.");
+  call_tally_unobserved(tally, 9950000, 10000000);
   // Another call of its session passes `later` to the tally.
   assert_true(reply(1, 20000, LIST(AT(19000, 19000, GET_MORE, STREAM, .session = 2)), NULL, 0));
   return total_counts();
@@ -268,6 +269,19 @@ static void test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on(void **
   assert_string_equal(after_loss(NUMBERED, true, late), "calls=2,unfinished=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, AT(2000, 2001, READ, 0, .session = 2)), "calls=2,unfinished=1,ms=900");
   assert_string_equal(after_loss(FIRST, true, AT(9990, 9991, ABORT, STATEMENT)), "calls=1,failed=1,ms=9891");
+}
+
+static void test_a_brief_call_fails_if_its_daemon_has_withheld_the_reply(void **state) {
+  enum { WITHHELD = ATTEMPT_DROPPED | ATTEMPT_LOST };
+  const struct call_attempt retryable = AT(0, 5, WRITE, WITHHELD | NUMBERED),
+                            other = AT(3000, 3001, WRITE, 0, .session = 2);
+  EXPECT("calls=1,failed=1,ms=5", AT(0, 5, WRITE, WITHHELD));
+  EXPECT("calls=1,retried=1,ms=3001", retryable, AT(3000, 3001, WRITE, NUMBERED));
+  EXPECT("calls=2,failed=1,ms=5", retryable, other);
+  EXPECT("calls=2,failed=1,ms=5", retryable, AT(3000, 3001, WRITE, NUMBERED, .txn_number = 1));
+  // The driver may still be looking for a server.
+  EXPECT("calls=1,unfinished=1,ms=5", retryable);
+  EXPECT("calls=2,unfinished=1,ms=5", retryable, AT(END_MS - 200, END_MS - 199, WRITE, 0, .session = 2));
 }
 
 static void test_an_attempt_that_comes_too_late_is_not_a_failure(void **state) {
@@ -399,6 +413,7 @@ int main(void) {
       cmocka_unit_test(test_a_paused_router_reports_an_attempt_after_its_retry),
       cmocka_unit_test(test_a_running_attempt_holds_back_its_session),
       cmocka_unit_test(test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on),
+      cmocka_unit_test(test_a_brief_call_fails_if_its_daemon_has_withheld_the_reply),
       cmocka_unit_test(test_an_attempt_that_comes_too_late_is_not_a_failure),
       cmocka_unit_test(test_a_call_counts_in_each_span_that_it_overlaps),
       cmocka_unit_test(test_a_silence_belongs_to_the_spans_that_it_meets),
