@@ -64,12 +64,13 @@ async function play(t, { uri, selection }, faults, clients) {
 // The fail point makes the driver retry at once, so that each rule is needed on a machine of any speed.
 test('the report joins the retries of each kind of call', async t => {
   const { uri } = await startWithoutLauncher(t, {}), { host } = new URL(uri), steps = path.join(work, 'steps');
-  const failures = [['insert', 'default'], ['find', 'default'], ['update', 'withTransaction'], ['commitTransaction', 'withTransaction'], ['getMore', 'stream'], ['insert', 'retryWrites']];
+  const failures = [['insert', 'default'], ['find', 'default'], ['update', 'withTransaction'], ['commitTransaction', 'withTransaction'], ['getMore', 'stream'],
+    ['insert', 'retryWrites'], ['find', 'timeoutMS', 2]];
   const causeFailures = async () => {
     await until(() => fs.existsSync(steps), 'the script');
-    for (const [command, app] of failures) {
+    for (const [command, app, times = 1] of failures) {
       const data = { failCommands: [command], appName: `node-${app}`, closeConnection: true };
-      await (await failPoint({ host }, 'failCommand', data, { times: 1 })).reached();
+      await (await failPoint({ host }, 'failCommand', data, { times })).reached(times);
     }
     fs.rmSync(steps);
   };
