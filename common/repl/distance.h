@@ -19,7 +19,7 @@ bool distance_will_apply(const struct repl *r, uint64_t id, uint64_t index);
 
 // A primary with a distant majority holds a *lease* while a roll call is so recent that the voters still reject candidates.
 // A voter forgets that if it restarts, so the lease proves nothing, and no protocol may rely on it. It serves only for
-// clients' requests that MongoDB answers without any confirmation.
+// clients' requests that MongoDB answers without any confirmation, and for lookups in the catalog that tolerate stale data.
 bool distance_has_lease(const struct repl *r);
 // Begins a roll call if this member needs a lease. Call it several times a second.
 void distance_renew_lease(struct repl *r);

@@ -86,9 +86,13 @@ static void build_find(bson_t *find, const struct catalog_query *q, const char *
 [[nodiscard]] static bool find_briefly(struct operation *op, struct replica_set *config, const struct catalog_query *q,
                                        const bson_t **reply, struct error *err) {
   enum { CONFIRMATION_MS = 500 };
+  const bson_t no_client = BSON_INITIALIZER;
   bson_t *find = arena_bson(op->arena);
   build_find(find, q, "majority");
   BSON_APPEND_INT32(find, "maxTimeMS", (int32_t)with_round_trips(CONFIRMATION_MS, 2));
+  // A lookup may rely on a distant primary's lease, as a client's read does (common/repl/distance.h). A list may not, because
+  // a change stream would miss the events of a shard that the list lacks.
+  if (q->limit == 1) BSON_APPEND_BINARY(find, "$client", BSON_SUBTYPE_BINARY, bson_get_data(&no_client), no_client.len);
   struct error failure = {0};
   if (replica_set_call_primary(op, config, "config", find, 0, true, reply, &failure)) return true;
   *reply = NULL;

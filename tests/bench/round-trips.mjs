@@ -15,6 +15,7 @@ import { concurrently, range } from './mongodb/data.mjs';
 const flag = { type: 'boolean' }, text = fallback => ({ type: 'string', default: fallback });
 const { values: options } = parseArgs({ options: { sharded: flag, rollbacks: flag, mongodb: flag, millis: text('200'), only: text('') } });
 const ROUND_TRIP_MS = Number(options.millis), TRIES = 3, ROW_MS = 4000;
+const FIRST_USE_MS = 35 * ROUND_TRIP_MS; // A first try can include the loading of metadata, so one that is shorter than this is repeated.
 const FAR = 1e9; // The distant shard owns the keys from here on.
 const cluster = new DistantCluster({ mongodb: options.mongodb, argv: options.rollbacks ? ['--setParameter=rollbacks=true'] : [] });
 
@@ -155,7 +156,7 @@ const bulkRows = {
 
 async function shortest(row) {
   const [prepare, run] = Array.isArray(row) ? row : [() => {}, row], times = [];
-  for (const end = performance.now() + ROW_MS; times.length < TRIES && performance.now() < end;) {
+  for (const end = performance.now() + ROW_MS; times.length < TRIES && (times.length === 1 && times[0] < FIRST_USE_MS || performance.now() < end);) {
     const prepared = await prepare();
     await sleep(2 * ROUND_TRIP_MS); // Earlier work in the background ends meanwhile.
     const start = performance.now();

@@ -67,6 +67,7 @@ test('a sharded cluster reads nearby, and migrates between distant shards during
   await items.createIndex({ _id: 1, n: 1 }, { unique: true });
   await cluster.separate(ROUND_TRIP_MS);
   await takes(1, () => items.findOne({ _id: 100 }));
+  await takes(0, () => client.db('missing').collection('missing').findOne());
   await takes(0, () => Promise.all(range(10).map(() => items.findOne({ _id: 100 }, { readPreference: 'nearest' }))));
 
   let commits = 0, migrates = true;
