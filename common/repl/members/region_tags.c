@@ -6,11 +6,12 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc_array.h"
+#include "common/repl/consensus/transport.h"
 #include "common/repl/repl_internal.h"
 #include "common/service/regions.h"
 
 enum {
-  DEFERRAL_MS = 6000, // covers an election, and the time between the starts of a set's containers
+  DEFERRAL_MS = 8000, // covers the election of a caretaker, and the time between the starts of a set's containers
   LOOK_MS = 100,
 };
 
@@ -100,7 +101,9 @@ static bool has_preferred_peer(const struct repl *r) {
 
 bool region_tags_defer_election(struct repl *r) {
   uint64_t leader = consensus_leader(r->consensus);
-  if (leader && leader != r->id) r->regions.defers_until_ms = 0;
+  // A caretaker does not count, because it is about to hand over to the first region.
+  const struct report *told = leader && leader != r->id ? transport_report(r->transport, leader) : NULL;
+  if (told && told->state == MEMBER_PRIMARY) r->regions.defers_until_ms = 0;
   return loop_now_ms(r->loop) < r->regions.defers_until_ms;
 }
 

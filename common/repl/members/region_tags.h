@@ -3,7 +3,7 @@
 // Each member notes the last list that it has seen in force. If its option differs from that note, it changes the tags when it
 // is the primary. It leaves alone the members that a user has moved, and a restart with the same list changes nothing.
 //
-// After a start, a member outside the first region stands for election only when it has followed another leader, or after some
+// After a start, a member outside the first region stands for election only when it has followed another primary, or after some
 // seconds. A restarted cluster therefore has its primaries in the first region, and needs no priorities that would move them back
 // after a failover.
 #ifndef SHARDLET_REPL_REGION_TAGS_H

@@ -44,6 +44,9 @@ test('a directory keeps its regions, and the members that a user has moved', asy
   let members = await up('--members', '3', '--config', write('regions.yaml', 'regions: [us, eu]\n'));
   assert.equal(regionsOf(members, 'rs0'), 'us,eu,us');
   await reconfigure(primaries(members)[0].host, config => { config.members[0].tags = { region: 'home', rack: '1' }; });
+  // The only member in the first region now lacks entries, so another one must pass them on before it can lead.
+  await expectExit(0, ['kill', 'rs0-3', ...data]);
+  await administer(primaries(members)[0].host, { insert: 'notes', documents: [{}] });
   members = await up();
   assert.deepEqual([regionsOf(members, 'rs0'), primaries(members)[0].name], ['home,eu,us', 'rs0-3']);
   members = await up('--regions', 'a,b,c');
