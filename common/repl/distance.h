@@ -14,7 +14,7 @@ int64_t distance_to_majority_ms(const struct repl *r);
 // Returns true if the member at `host` is distant, and if this member applies each entry as soon as it learns of the commit.
 bool distance_applies_promptly(const struct repl *r, const char *host);
 // Returns true if the member has stored the entry at `index`, and has reported distance_applies_promptly(). It then counts
-// for w: "majority", as on MongoDB 8.0, because its report of the applied entry would need a second round trip.
+// for w: "majority" and for an index build's commit quorum, as on MongoDB 8.0, because its report of the applied entry would need a second round trip.
 bool distance_will_apply(const struct repl *r, uint64_t id, uint64_t index);
 
 // A primary with a distant majority holds a *lease* while a roll call is so recent that the voters still reject candidates.

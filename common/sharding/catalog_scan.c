@@ -84,15 +84,13 @@ static void build_find(bson_t *find, const struct catalog_query *q, const char *
 
 // Sends a majority read to the primary. Sets *reply to NULL if the primary does not confirm its majority in time.
 [[nodiscard]] static bool find_briefly(struct operation *op, struct replica_set *config, const struct catalog_query *q,
-                                       const bson_t **reply, struct error *err) {
+                                       bool accepts_lease, const bson_t **reply, struct error *err) {
   enum { CONFIRMATION_MS = 500 };
   const bson_t no_client = BSON_INITIALIZER;
   bson_t *find = arena_bson(op->arena);
   build_find(find, q, "majority");
   BSON_APPEND_INT32(find, "maxTimeMS", (int32_t)with_round_trips(CONFIRMATION_MS, 2));
-  // A lookup may rely on a distant primary's lease, as a client's read does (common/repl/distance.h). A list may not, because
-  // a change stream would miss the events of a shard that the list lacks.
-  if (q->limit == 1) BSON_APPEND_BINARY(find, "$client", BSON_SUBTYPE_BINARY, bson_get_data(&no_client), no_client.len);
+  if (accepts_lease) BSON_APPEND_BINARY(find, "$client", BSON_SUBTYPE_BINARY, bson_get_data(&no_client), no_client.len);
   struct error failure = {0};
   if (replica_set_call_primary(op, config, "config", find, 0, true, reply, &failure)) return true;
   *reply = NULL;
@@ -105,7 +103,7 @@ bool catalog_has_majority(struct operation *op, struct replica_set *config) {
   const struct catalog_query q = {.collection = "version", .filter = arena_bson(op->arena), .limit = 1};
   const bson_t *reply;
   struct error ignored;
-  return replica_set_primary(config) && find_briefly(op, config, &q, &reply, &ignored) && reply != NULL;
+  return replica_set_primary(config) && find_briefly(op, config, &q, false, &reply, &ignored) && reply != NULL;
 }
 
 // Closes the reply's cursor if it has more batches, because they would inherit the time limit.
@@ -126,7 +124,9 @@ bool catalog_scan(struct operation *op, struct replica_set *config, const struct
   bool confirmed = !s.secondary;
   if (confirmed && replica_set_allows_fallback(config)) {
     const bson_t *reply;
-    if (!find_briefly(op, config, q, &reply, err)) return false;
+    // A lookup may rely on a distant primary's lease, as a client's read does (common/repl/distance.h). A list may not, because
+    // a change stream would miss the events of a shard that the list lacks.
+    if (!find_briefly(op, config, q, q->limit == 1, &reply, err)) return false;
     confirmed = reply != NULL;
     if (confirmed && is_only_batch(op, &s, reply)) return each_of_batch(op, &s, reply, "firstBatch", err);
   }

@@ -14,6 +14,7 @@
 #include "common/net/loop/operation_internal.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/transactions/prepared.h"
+#include "common/repl/distance.h"
 #include "common/repl/writes/confirm.h"
 #include "common/service/faults/fail_points.h"
 #include "common/node/transactions/prepared_wait.h"
@@ -53,6 +54,7 @@ struct coordination {
   bool commit;
   bool displaced;       // the router has sent DISPLACED_FIELD
   bool outcome_unknown; // the decision was proposed, but only the Raft log shows whether it has committed
+  bool is_delivered;    // every participant has the commit, so only the document remains to be deleted
   struct arena *arena;  // owns the structure during a delivery in the background; otherwise NULL
 };
 
@@ -153,7 +155,7 @@ static const bson_t *decision_document(struct arena *a, const struct coordinatio
 static void delete_decision_if_delivered(struct operation *op, const struct coordination *c) {
   bson_value_t id;
   struct error err = {0};
-  if (!first_failed(c) && doc_value(decision_document(op->arena, c), "_id", &id))
+  if (c->is_delivered && doc_value(decision_document(op->arena, c), "_id", &id))
     (void)local_delete_now(op, &c->sh->node, DECISIONS_NS, &id, &err);
 }
 
@@ -225,14 +227,21 @@ static bool find_commit_time(struct request *r, uint64_t *time) {
   return false;
 }
 
-// Runs the second phase. Sends the decision to the other participants, and deletes the document of a delivered commit.
-// With realisticFailures, it waits for unavailable participants until the loop time `end_ms`.
-static void deliver_decision(struct operation *op, struct coordination *c, int64_t end_ms) {
+// Sends the decision to the other participants. With realisticFailures, it waits for unavailable ones until the loop time
+// `end_ms`.
+static void send_decisions(struct operation *op, struct coordination *c, int64_t end_ms) {
   struct error ignored;
   INVARIANT(!c->outcome_unknown);
   if (c->commit && !fail_point_pause(op, FAIL_hangBeforeSendingCommit, &ignored)) return;
   op_parallel(op, c->n, send_decision, c);
   repeat_request(op, (struct repetition){c, send_decision, .end_ms = end_ms});
+  c->is_delivered = c->commit && !first_failed(c);
+}
+
+// Runs the second phase, or what remains of it.
+static void deliver_decision(struct operation *op, struct coordination *c, int64_t end_ms) {
+  struct error ignored;
+  if (!c->is_delivered) send_decisions(op, c, end_ms);
   if (c->commit && fail_point_pause(op, FAIL_hangBeforeDeletingCoordinatorDoc, &ignored))
     delete_decision_if_delivered(op, c);
 }
@@ -257,7 +266,7 @@ static void run_background_delivery(struct operation *op, void *arg) {
   arena_free(c->arena);
 }
 
-// Continues in a new operation after the command was interrupted, for example by a disconnect or by maxTimeMS. The
+// Continues in a new operation, for example after a disconnect or maxTimeMS has interrupted the command. The
 // participants keep their locks until they receive the decision.
 static void deliver_in_background(const struct coordination *original) {
   struct arena *a = arena_new();
@@ -293,8 +302,11 @@ static void deliver_in_background(const struct coordination *original) {
   // A proposed decision may still commit, so the participants get no abort while its outcome is unknown (rule T4).
   // A client whose wtimeout has expired at a participant does not wait until that participant has the abort.
   bool timed_out = !c->commit && first_failed(c) && first_failed(c)->code == ERR_WriteConcernFailed;
-  if (!c->outcome_unknown && !timed_out && op_check(r->op, &interruption)) deliver_decision(r->op, c, INT64_MAX);
-  if (timed_out || !op_check(r->op, &interruption)) deliver_in_background(c);
+  // Nor does a client wait for the deletion of the document if that takes a distant majority.
+  bool deletes_later = distance_to_majority_ms(c->sh->node.repl);
+  if (!c->outcome_unknown && !timed_out && op_check(r->op, &interruption))
+    (deletes_later ? send_decisions : deliver_decision)(r->op, c, INT64_MAX);
+  if (timed_out || !op_check(r->op, &interruption) || (deletes_later && c->is_delivered)) deliver_in_background(c);
   if (c->commit && first_failed(c)) BSON_APPEND_BOOL(reply, "undelivered", true);
   return c->commit;
 }
@@ -348,6 +360,7 @@ static void redeliver_decision(struct operation *op, struct shard *sh, const bso
   for (bson_iter_t it = doc_iter(&shards); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it)) c.others[c.n++].shard = bson_iter_utf8(&it, NULL);
   op_parallel(op, c.n, send_decision, &c);
+  c.is_delivered = !first_failed(&c);
   delete_decision_if_delivered(op, &c);
 }
 

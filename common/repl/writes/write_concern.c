@@ -75,7 +75,7 @@ static bool voters_have(const struct repl *r, uint64_t index, bool all) {
   struct config_walk walk = {0};
   struct config_member m;
   int32_t n = 0;
-  while (config_next_member(r->config, &walk, &m)) n += m.votes && !m.arbiter && member_has(r, m.host, index, !all);
+  while (config_next_member(r->config, &walk, &m)) n += m.votes && !m.arbiter && member_has(r, m.host, index, true);
   struct vote_counts votes = arbiter_count_votes(r);
   return n >= (all ? votes.writable : votes.write_majority);
 }

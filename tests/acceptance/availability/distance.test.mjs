@@ -70,6 +70,12 @@ test('a sharded cluster reads nearby, and migrates between distant shards during
   await takes(0, () => client.db('missing').collection('missing').findOne());
   await takes(0, () => Promise.all(range(10).map(() => items.findOne({ _id: 100 }, { readPreference: 'nearest' }))));
 
+  await takes(6, () => client.withSession(s => s.withTransaction(async session => {
+    for (const _id of [3, 100]) await items.updateOne({ _id }, { $inc: { visits: 1 } }, { session });
+  })));
+  const [near] = cluster.sets.near.members, decisions = (await near.client()).db('config').collection('transactionCoordinators');
+  await until(async () => !await decisions.findOne(), 'the deletion of the decisions');
+
   let commits = 0, migrates = true;
   const migration = move(0, 100).finally(() => { migrates = false; });
   for (; migrates; commits++) {
