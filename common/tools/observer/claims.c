@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/arena_map.h"
 #include "common/service/faults/holds.h"
 #include "common/tools/control/list_text.h"
 #include "common/tools/control/process_advice.h"
@@ -23,6 +24,7 @@ struct derivation {
   struct arena *a;
   const struct evidence *e;
   struct claims claims;
+  struct map *cut_regions; // the results of regions_are_cut() by the pair of regions, or NULL
 };
 
 #define ADD(x, kind, witness, ...) claims_add((x)->a, &(x)->claims, kind, witness, __VA_ARGS__)
@@ -30,6 +32,17 @@ struct derivation {
 
 static bool is(const char *text, const char *wanted) {
   return !strcmp(text, wanted);
+}
+
+// The test visits every link between the two regions, and the cut of a region raises the question for most of its daemons.
+static bool are_in_cut_regions(struct derivation *x, const struct daemon_state *a, const struct daemon_state *b) {
+  const char *pair[] = {a->region, b->region};
+  if (!x->cut_regions) x->cut_regions = map_in_arena(x->a);
+  bool *are_cut = map_get(x->cut_regions, pair, sizeof pair);
+  if (are_cut) return *are_cut;
+  are_cut = arena_memdup(x->a, &(bool){regions_are_cut(x->e, a, b)}, sizeof *are_cut);
+  (void)map_put(x->cut_regions, pair, sizeof pair, are_cut);
+  return *are_cut;
 }
 
 static bson_t *array_of(const struct derivation *x, const char *name) {
@@ -191,7 +204,7 @@ static void add_reported(struct derivation *x, const struct daemon_state *d) {
   c->patience_ms = LAG_PATIENCE_MS;
   PUT(c, "lagSeconds", d->lag_seconds);
   const struct daemon_state *primary = evidence_primary(x->e, d->set);
-  if (!primary || !regions_are_cut(x->e, d, primary)) return;
+  if (!primary || !are_in_cut_regions(x, d, primary)) return;
   PUT(c, "_folded", true);
   c->variant = "folded"; // If the lag outlasts the cut, it needs its own line.
 }
@@ -457,7 +470,7 @@ static void add_route(struct derivation *x, const struct daemon_state *from, con
   const char *effect = is(to->set, CONFIG_SET) ? "to config" : is(from->set, CONFIG_SET) ? "from config" : "shards";
   BCON_APPEND(c->values, "peer", BCON_UTF8(to->name), "peerSet", BCON_UTF8(to->set), "_router",
               BCON_BOOL(from->is_router), "_effect", BCON_UTF8(from->is_router ? "router" : effect));
-  if (regions_are_cut(x->e, from, to)) PUT(c, "_folded", true);
+  if (are_in_cut_regions(x, from, to)) PUT(c, "_folded", true);
 }
 
 static void add_links(struct derivation *x, const char *set, const struct set_health *h) {
