@@ -22,7 +22,7 @@ let opened = null;
 
 /** @param {Region} region */
 function noteOf({ daemons, away, primaries }) {
-  if (away) return away === daemons.length ? 'down' : `${away} of ${daemons.length} down`;
+  if (away) return away === daemons.length ? 'unavailable' : `${away} of ${daemons.length} unavailable`;
   return primaries ? many(primaries, 'primary', 'primaries') : '';
 }
 
