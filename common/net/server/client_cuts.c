@@ -10,6 +10,7 @@ static struct client_cut cuts[MAX_CUTS];
 static size_t n_cuts;
 static void (*observer)(void *ctx);
 static void *observer_ctx;
+static const char *withheld;
 
 static const struct client_cut *find(const char *application) {
   for (size_t i = 0; i < n_cuts; i++)
@@ -23,13 +24,20 @@ bool client_cuts_set(const char *application, enum client_cut_mode mode, struct 
   struct client_cut cut = {.mode = mode};
   bson_strncpy(cut.application, application, sizeof cut.application);
   if (former) cuts[former - cuts] = cuts[--n_cuts];
-  if (mode != CLIENTS_CONNECTED) {
-    if (n_cuts == MAX_CUTS)
-      return error_set(err, ERR_BadValue, "A daemon can be cut from at most %d applications.", MAX_CUTS);
-    cuts[n_cuts++] = cut;
-  }
+  bool fits = mode == CLIENTS_CONNECTED || n_cuts < MAX_CUTS;
+  if (mode != CLIENTS_CONNECTED && fits) cuts[n_cuts++] = cut;
   if (observer) observer(observer_ctx);
-  return true;
+  return fits || error_set(err, ERR_BadValue, "A daemon can be cut from at most %d applications.", MAX_CUTS);
+}
+
+void client_cuts_withhold(const char *application) {
+  withheld = application;
+  if (observer) observer(observer_ctx);
+  withheld = NULL;
+}
+
+bool client_cuts_withholds(const char *application) {
+  return withheld && (!*withheld || !strcmp(withheld, application));
 }
 
 const struct client_cut *client_cuts_list(size_t *n) {

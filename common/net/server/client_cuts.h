@@ -26,6 +26,12 @@ struct client_cut {
 const struct client_cut *client_cuts_list(size_t *n);
 // Returns the mode that applies to an application. Its own cut takes precedence over the cut of all clients.
 enum client_cut_mode client_cuts_mode(const char *application);
+// Withholds the replies on the open connections of an application, or of all applications if the name is empty. The requests still
+// run. Call it shortly before a fault closes those connections. It lasts until the next client_cuts_set(), and a connection whose
+// reply has waited for two seconds is closed.
+void client_cuts_withhold(const char *application);
+// Returns true while client_cuts_withhold() is calling the observer, if it applies to the application.
+bool client_cuts_withholds(const char *application);
 // Sets the function that is called after each change. NULL removes it.
 void client_cuts_observe(void (*on_change)(void *ctx), void *ctx);
 

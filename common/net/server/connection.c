@@ -44,7 +44,7 @@ enum {
   EARLY_BYTES = 256 * 1024,   // the limit for reading ahead of the running request
   OUTPUT_BYTES = 1024 * 1024, // the next request waits while more than this is unsent
   KEEPALIVE_SECONDS = 120,
-  WITHHOLDING_MS = 2000, // delivery_withhold()
+  WITHHOLDING_MS = 2000, // client_cuts_withhold()
   PROBE_BYTES = 4096,    // a larger request cannot be a ping or a hello
 };
 
@@ -311,6 +311,8 @@ static bool has_input(const struct connection *c) {
 void connection_apply_client_cuts(struct connection *c) {
   if (!c->application || c->postpones_cuts) return;
   enum client_cut_mode mode = client_cuts_mode(c->application);
+  if (c->is_withheld) event_signal(&c->resumed);
+  c->is_withheld = client_cuts_withholds(c->application);
   if (mode == CLIENTS_CLOSED && c->op && operation_concern(c->op)->outlives_client) {
     lost(c);
     close_socket(c);
@@ -336,8 +338,8 @@ static bool outlasts_silence(struct connection *c) {
 static void await_closing(struct connection *c) {
   bool timed_out;
   c->op->deadline_ms = OPERATION_NO_DEADLINE; // The command has finished, so its maxTimeMS no longer applies.
-  while (!c->gone && event_wait_for(c->op, &c->resumed, WITHHOLDING_MS, &timed_out, NULL)) continue;
-  if (!c->gone) close_socket(c);
+  while (c->is_withheld && !c->gone)
+    if (!event_wait_for(c->op, &c->resumed, WITHHOLDING_MS, &timed_out, NULL) && !c->gone) close_socket(c);
 }
 
 void connection_await_turn(struct connection *c) {

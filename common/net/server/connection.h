@@ -78,7 +78,7 @@ struct connection {
   bool has_backlog;     // a silent cut has delayed its current requests, so a disconnect does not cancel them
   struct event resumed; // the silence or the connection has ended
   bool postpones_cuts;  // last_reply.h
-  bool is_withheld;     // delivery_withhold()
+  bool is_withheld;     // client_cuts_withhold()
   void (*after_reply)(int argument);
   int after_reply_argument;
 

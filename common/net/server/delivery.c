@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <netinet/tcp.h>
-#include <string.h>
 #include <sys/socket.h>
 
 #include "common/base/clock.h"
@@ -29,11 +28,6 @@ struct departure delivery_departure(const struct connection *c) {
       info.tcpi_state == TCP_CLOSE_WAIT)
     at_us = BSON_MIN(at_us, now_us - (int64_t)info.tcpi_last_ack_recv * 1000);
   return (struct departure){at_us, c->closing};
-}
-
-void delivery_withhold(const struct connection *any, const char *application) {
-  for (struct connection *c = any->server->connections; c; c = c->next)
-    c->is_withheld |= c->application && !c->postpones_cuts && (!*application || !strcmp(c->application, application));
 }
 
 bool delivery_is_withheld(const struct connection *c) {

@@ -17,10 +17,7 @@ struct departure {
 // Makes system calls, because only the kernel knows when a client has left a process that was paused.
 struct departure delivery_departure(const struct connection *c);
 
-// Withholds all further replies on the open connections of an application, or of all applications if the name is empty. The
-// requests still run. Call it shortly before a fault closes those connections. If none does, each is closed two seconds after
-// its request has run. `any` is any connection of the server.
-void delivery_withhold(const struct connection *any, const char *application);
+// Returns true if the connection gets no further replies (client_cuts_withhold()).
 bool delivery_is_withheld(const struct connection *c);
 
 // Identifies a reply. A zeroed value identifies none.

@@ -52,7 +52,7 @@ bool client_cut_run(struct request *r, int64_t for_ms, bson_t *reply, struct err
   const char *application = client_cut_application(r->coll);
   if (!doc_bool(r->body, "cut", false)) return BSON_APPEND_BOOL(reply, "changed", repair_matching(r->op, application));
   bool closes = doc_bool(r->body, "close", false);
-  if (closes) closing_notice_give(r->op, (struct closing_notice){r->conn, application});
+  if (closes) closing_notice_give(r->op, (struct closing_notice){application});
   if (!client_cuts_set(application, closes ? CLIENTS_CLOSED : CLIENTS_SILENCED, err)) return false;
   fault_timer_set(r->op->loop, (struct fault_key){"cut", r->coll}, for_ms, repair);
   fault_record_field("clientCuts", client_cut_append_state);

@@ -7,5 +7,5 @@ void closing_notice_observe(closing_observer *fn) {
 }
 
 void closing_notice_give(struct operation *op, struct closing_notice notice) {
-  if (observer && notice.sender) observer(op, &notice);
+  if (observer) observer(op, notice);
 }

@@ -2,19 +2,18 @@
 #ifndef SHARDLET_FAULTS_CLOSING_NOTICE_H
 #define SHARDLET_FAULTS_CLOSING_NOTICE_H
 
-#include "common/net/server/server.h"
+#include "common/net/loop/operation.h"
 
 struct closing_notice {
-  const struct connection *sender; // the connection that has requested the fault
-  const char *application;         // "" for all applications
-  bool is_crash;                   // the process ends too
+  const char *application; // "" for all applications
+  bool is_crash;           // the process ends too
 };
 
-// Sets the hook, which may yield for less than CLOSING_NOTICE_MS. NULL removes it.
-typedef void closing_observer(struct operation *op, const struct closing_notice *notice);
-void closing_notice_observe(closing_observer *fn);
-
 enum { CLOSING_NOTICE_MS = 500 };
+
+// Sets the hook, which may yield for less than CLOSING_NOTICE_MS. NULL removes it.
+typedef void closing_observer(struct operation *op, struct closing_notice notice);
+void closing_notice_observe(closing_observer *fn);
 
 // Calls the hook if there is one, and may then yield. The caller must inject the fault next, because the connections
 // may get no further replies.

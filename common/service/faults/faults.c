@@ -197,7 +197,7 @@ static void end_write_stall(struct operation *op, struct fault_key key) {
 [[nodiscard]] static bool before_kill_command(struct request *r, bson_t *reply, struct error *err) {
   if (!faults_check_allowed(r, err)) return false;
   r->waited = true;
-  closing_notice_give(r->op, (struct closing_notice){r->conn, "", .is_crash = true});
+  closing_notice_give(r->op, (struct closing_notice){"", .is_crash = true});
   return true;
 }
 

@@ -48,7 +48,7 @@ bool self_halt_after_reply(struct operation *op, struct request *r, const char *
   bson_strncpy(pending.fault, fault, sizeof pending.fault);
   connection_postpone_cuts(r->conn);
   connection_call_after_reply(r->conn, halt, 0);
-  if (!strcmp(fault, "kill")) closing_notice_give(op, (struct closing_notice){r->conn, "", .is_crash = true});
+  if (!strcmp(fault, "kill")) closing_notice_give(op, (struct closing_notice){"", .is_crash = true});
   return true;
 }
 

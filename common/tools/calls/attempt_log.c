@@ -99,17 +99,17 @@ static void correct_last_attempt(uint64_t connection) {
   current->ring[current->next++ % CAPACITY] = a;
 }
 
-static void await_last_requests(struct operation *op, const struct connection *any, const char *application) {
-  delivery_withhold(any, application);
+static void await_last_requests(struct operation *op, const char *application) {
+  client_cuts_withhold(application);
   (void)op_sleep(op, ARRIVAL_MS, NULL);
 }
 
-static void prepare_closing(struct operation *op, const struct closing_notice *notice) {
+static void prepare_closing(struct operation *op, struct closing_notice notice) {
   static_assert(NEXT_FETCH_MS + ARRIVAL_MS < CLOSING_NOTICE_MS);
   bool timed_out;
   if (clock_mono_us() - fetched_us > NEXT_FETCH_MS * 1000L) return; // The reader has left.
-  if (!notice->is_crash) {
-    await_last_requests(op, notice->sender, notice->application);
+  if (!notice.is_crash) {
+    await_last_requests(op, notice.application);
     return;
   }
   n_waiting_kills++;
@@ -152,8 +152,8 @@ static void append_applications(struct loop *l, int64_t known, bson_t *reply) {
 
 void attempt_log_reply(struct request *r, bson_t *reply) {
   const bson_t *request = r->body;
-  bool precedes_kill = n_waiting_kills && r->conn;
-  if (precedes_kill) await_last_requests(r->op, r->conn, "");
+  bool precedes_kill = n_waiting_kills > 0;
+  if (precedes_kill) await_last_requests(r->op, "");
   int64_t now_us = fetched_us = clock_mono_us();
   if (!current) start();
   current->expires_us = now_us + UNREAD_US;

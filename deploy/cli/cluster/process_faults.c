@@ -275,6 +275,13 @@ static void announce_kill(struct operation *op, size_t i, void *action) {
     (void)member_ask(op, m, "_shardletBeforeKill", CLOSING_NOTICE_MS, NULL, &(struct error){});
 }
 
+// Other requests wait meanwhile, so that the checks of this one remain valid.
+static void announce_kills(struct operation *op, struct action *x) {
+  pending_signals++;
+  op_parallel(op, x->asked.n, announce_kill, x);
+  pending_signals--;
+}
+
 static void signal_target(struct operation *op, size_t i, void *ctx) {
   struct signals *s = ctx;
   struct member *m = s->action->done.members[i];
@@ -308,7 +315,7 @@ static const char *complete_halt(struct operation *op, const struct action *x, i
   if (!x->what) return target_fail_missing(fleet_roster(a, x->fleet, NULL), fault, err);
   if (!for_ms && !check_repairable(x, err)) return false;
   if (signal == SIGTERM && !check_not_restarting(&x->asked, err)) return false;
-  if (signal == SIGKILL) op_parallel(op, x->asked.n, announce_kill, x);
+  if (signal == SIGKILL) announce_kills(op, x);
   x->fault = (struct disturbance){clock_mono_us(), for_ms, kills};
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];

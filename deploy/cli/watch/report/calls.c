@@ -81,7 +81,7 @@ static void end_source(struct arena *a, struct source *s, int64_t now_us) {
   if (!has_died) call_tally_unobserved(s->calls->tally, s->replied_us, now_us);
   add_gap(s, s->replied_us, now_us,
           s->refusal ? arena_printf(a, "refused to show its calls (%s).", error_code_name(s->refusal, code))
-                     : "stopped answering, so its last calls are missing, and so are those that could not reach it.");
+                     : "stopped answering, so calls that could not reach it are missing, and its last ones may be.");
 }
 
 // A driver can give up while it looks for a server or opens a connection, and no daemon sees such a call.
@@ -94,7 +94,7 @@ static void note_gaps(struct source *s, const bson_t *reply, int64_t now_us) {
   } else if (s->log && s->log != doc_i64(reply, "log", 0)) {
     attempt_order_lose(s->calls->order, s->attempts, born_us > s->replied_us);
     add_gap(s, s->replied_us, now_us,
-            born_us > s->replied_us ? "ended, so its last calls are missing, and so are those that could not reach it."
+            born_us > s->replied_us ? "ended, so calls that could not reach it are missing, and its last ones may be."
                                     : "could not be observed, so its calls are missing.");
   } else if (s->log && now_us - s->replied_us > SILENT_US) {
     add_gap(s, s->replied_us, now_us, "did not answer for a time, so calls that could not reach it are missing.");
