@@ -65,9 +65,10 @@ async function play(t, { uri, selection }, faults, clients) {
 test('the report joins the retries of each kind of call', async t => {
   const { uri } = await startWithoutLauncher(t, {}), { host } = new URL(uri), steps = path.join(work, 'steps');
   const failures = [['insert', 'default'], ['find', 'default'], ['update', 'withTransaction'], ['commitTransaction', 'withTransaction'], ['getMore', 'stream'],
-    ['insert', 'retryWrites'], ['find', 'timeoutMS', 2]];
+    ['insert', 'retryWrites'], ['find', 'timeoutMS', 2], ['update', 'givesUp']];
   const causeFailures = async () => {
     await until(() => fs.existsSync(steps), 'the script');
+    await sleep(1000); // The report must first see the pace of the application that gives up.
     for (const [command, app, times = 1] of failures) {
       const data = { failCommands: [command], appName: `node-${app}`, closeConnection: true };
       await (await failPoint({ host }, 'failCommand', data, { times })).reached(times);
@@ -78,6 +79,7 @@ test('the report joins the retries of each kind of call', async t => {
   const [{ report }] = await Promise.all([play(t, { uri, selection: ['--uri', uri] }, script, ['node']), causeFailures()]);
   const of = name => report.applications.find(({ app }) => app === `node-${name}`);
   assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 1 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
+  assert.ok(of('givesUp').failed >= 1);
   assert.deepEqual(['default', 'withTransaction', 'stream', 'duplicate'].map(name => of(name).failed), [0, 0, 0, 0]);
 });
 

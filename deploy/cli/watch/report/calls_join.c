@@ -12,6 +12,10 @@ enum {
   RETRY_US = 120000000,   // the time limit of withTransaction(), which also exceeds that of server selection
   AT_ONCE_US = 1000000,   // the time for a resumption that needs no search for a server
   LATE_TIMER_US = 250000, // a timer of a busy client or daemon can be this late
+  BACKOFF_US = 5000, // withTransaction() multiplies this by 1.5 for each attempt, and waits for a random part of it
+  MAX_BACKOFF_US = 500000,
+  TURNAROUND_US = 10000, // a client needs less to read a reply and to send its next command
+  PACE_SAMPLES = 3,
   NO_REPLY = ATTEMPT_LEFT | ATTEMPT_DROPPED | ATTEMPT_RUNNING | ATTEMPT_LOST,
   NETWORK_ERROR = ATTEMPT_LEFT | ATTEMPT_DROPPED | ATTEMPT_LOST,
 };
@@ -25,6 +29,7 @@ struct open_call {
   bool is_dirty; // an attempt has met a network error, after which a driver gives an implicit session to no other call
   bool has_unknown_end;
   bool is_followed; // its session has begun another call
+  bool has_server;  // after its latest reply, including that to an abort, the driver need not look for a server
 };
 
 struct session {
@@ -32,6 +37,13 @@ struct session {
   struct open_call open;
   bool has_call, has_stream;
   struct session *prev, *next;
+};
+
+// The times between an application's transactions on the same session.
+struct pace {
+  int64_t shortest_pause_us; // after a commit
+  int samples;               // the number of such pauses, up to PACE_SAMPLES
+  bool retries;              // a transaction has followed a failed one sooner than that
 };
 
 struct call_joiner {
@@ -43,6 +55,7 @@ struct call_joiner {
   struct open_call broken[MAX_BROKEN_STREAMS];
   size_t n_broken;
   bool lacks_deadline[CALLS_MAX_APPLICATIONS + 1]; // the application's latest write had no maxTimeMS
+  struct pace paces[CALLS_MAX_APPLICATIONS + 1];
 };
 
 struct call_joiner *call_joiner_new(struct arena *a, call_receiver *receive, void *ctx) {
@@ -80,6 +93,10 @@ static bool met_network_error(const struct call_attempt *a) {
   return a->flags & NETWORK_ERROR && !has_used_up_its_time(a);
 }
 
+static bool starts_server_search(int32_t code) {
+  return error_is_not_primary(code) || code == ERR_ShutdownInProgress || code == ERR_InterruptedAtShutdown;
+}
+
 // --- calls ---
 
 static enum call_kind kind_of(const struct call_attempt *a) {
@@ -90,6 +107,7 @@ static enum call_kind kind_of(const struct call_attempt *a) {
 
 static void extend(struct open_call *c, const struct call_attempt *a) {
   c->call.end_us = BSON_MAX(a->end_us, c->call.start_us);
+  c->has_server = !(a->flags & NO_REPLY) && !starts_server_search(a->code);
   bool is_troubled = attempt_has_failed(a) || duration_us(a) >= TRACE_SLOW_US;
   if (is_troubled && !c->call.example && a->kind != ATTEMPT_ABORT) c->call.example = a->id;
   c->is_applied |= (a->flags & ATTEMPT_APPLIED) != 0;
@@ -164,10 +182,8 @@ static bool retries_again(const struct call_joiner *j, const struct open_call *c
   if (a->max_time_ms < last->max_time_ms) return true;
   if (!(last->flags & ATTEMPT_HAS_DEADLINE)) return false;
   if (last->max_time_ms) return is_prompt; // Both attempts were sent within a millisecond.
-  // Such a read does not show its deadline, but the application's writes do. After these errors, a driver looks for a server.
-  bool must_search = error_is_not_primary(last->code) || last->code == ERR_ShutdownInProgress ||
-                     last->code == ERR_InterruptedAtShutdown;
-  return c->is_dirty || (!j->lacks_deadline[a->application] && (is_prompt || must_search));
+  // Such a read does not show its deadline, but the application's writes do.
+  return c->is_dirty || (!j->lacks_deadline[a->application] && (is_prompt || starts_server_search(last->code)));
 }
 
 // The driver has given up while it was looking for a server, and the application has repeated the read.
@@ -194,13 +210,32 @@ static bool has_transient_error(const struct open_call *c) {
          (last->kind != ATTEMPT_COMMIT && met_network_error(last) && (c->is_aborted || !is_barely_seen(last)));
 }
 
+static void note_pause(struct pace *p, const struct open_call *c, const struct call_attempt *a) {
+  if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || c->last.kind != ATTEMPT_COMMIT || attempt_has_failed(&c->last))
+    return;
+  int64_t pause_us = a->start_us - c->call.end_us;
+  p->shortest_pause_us = p->samples ? BSON_MIN(p->shortest_pause_us, pause_us) : pause_us;
+  p->samples += p->samples < PACE_SAMPLES;
+}
+
+// Returns true if the transaction comes too late for a retry. A busy client can be late too, so a delay of less than a second
+// counts only if the application always pauses that long, and has never retried sooner.
+static bool follows_pause(struct pace *p, const struct open_call *c, const struct call_attempt *a) {
+  int64_t pause_us = a->start_us - c->call.end_us, usual_us = p->shortest_pause_us * 9 / 10, backoff_us = BACKOFF_US;
+  for (uint32_t i = 0; i < c->call.attempts && backoff_us < MAX_BACKOFF_US; i++) backoff_us += backoff_us / 2;
+  bool has_pace = p->samples == PACE_SAMPLES && usual_us > backoff_us + TURNAROUND_US;
+  p->retries |= has_pace && pause_us < usual_us;
+  return c->has_server && (pause_us > backoff_us + AT_ONCE_US || (has_pace && !p->retries));
+}
+
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
 // if the daemon was lost, the Node.js driver can omit the label, so only a prompt transaction is certain to be a retry.
-static bool retries_transaction(struct open_call *c, const struct call_attempt *a) {
+static bool retries_transaction(struct pace *p, struct open_call *c, const struct call_attempt *a) {
   if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
   // If the run has begun during the transaction, its first command is unknown.
   if (is_next && !repeats_command(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
+  if (is_next && follows_pause(p, c, a)) return false;
   c->has_unknown_end = !is_next || (c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US);
   return !c->has_unknown_end;
 }
@@ -309,12 +344,14 @@ void call_joiner_add(struct call_joiner *j, const struct call_attempt *attempt) 
   s->has_stream = a.session && a.flags & ATTEMPT_OF_STREAM;
   if (a.kind == ATTEMPT_WRITE) j->lacks_deadline[a.application] = !a.max_time_ms;
   bool may_continue = a.session && s->has_call, has_number = may_continue && has_same_number(c, &a);
+  struct pace *pace = &j->paces[a.application];
+  if (may_continue) note_pause(pace, c, &a);
   if (a.flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
     close_session_call(j, s, true);
     add_stream_attempt(j, &a);
   } else if (has_number && a.flags & ATTEMPT_IN_TRANSACTION) {
     continue_transaction(c, &a);
-  } else if (has_number || (may_continue && (retries_read(j, c, &a) || retries_transaction(c, &a)))) {
+  } else if (has_number || (may_continue && (retries_read(j, c, &a) || retries_transaction(pace, c, &a)))) {
     add_attempt(c, &a);
   } else {
     close_session_call(j, s, true);

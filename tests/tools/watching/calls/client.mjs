@@ -72,6 +72,11 @@ const transaction = ['writes', ({ client, orders }) => client.withSession(sessio
   await orders.findOne({ _id: 1 }, { session });
   await orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
 }))];
+const singleTry = ['writes', ({ client, orders }) => client.withSession(async session => {
+  session.startTransaction();
+  await orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
+  await session.commitTransaction();
+})];
 const applications = [
   ['default', {}, [insert, find]],
   ['socketTimeoutMS', { socketTimeoutMS: 1500 }, [insert, find, find]],
@@ -83,6 +88,7 @@ const applications = [
   ['timeoutMS', { timeoutMS: 2000 }, [insert, find]],
   ['retryWrites', { retryWrites: false }, [insert]],
   ['withTransaction', {}, [transaction]],
+  ['givesUp', {}, [singleTry]],
   ['duplicate', {}, [['writes', ({ orders }) => orders.insertOne({ _id: 1 })]]],
 ].map(([name, options, calls]) => [connect(name, options), calls]);
 const stream = connect('stream');

@@ -134,7 +134,8 @@ static void test_a_transaction_is_one_call_with_its_retries(void **state) {
   const struct call_attempt again = AT(5000, 5010, READ, FIRST, .txn_number = 1);
   const struct call_attempt commit = AT(5990, 6000, COMMIT, STATEMENT, .txn_number = 1);
   EXPECT("calls=1,ms=1000", again, commit);
-  EXPECT("calls=1,retried=1,ms=6000", first, transient, abort, again, commit);
+  EXPECT("calls=1,retried=1,ms=6000", first, transient, AT(1010, 4990, ABORT, STATEMENT, .code = 251), again, commit);
+  EXPECT("calls=1,retried=1,ms=6000", first, transient, again, commit); // The driver has looked for a server.
   EXPECT("calls=1,retried=1,ms=6000", first, AT(10, 1000, WRITE, STATEMENT | ATTEMPT_LEFT), again, commit);
   EXPECT("calls=2,failed=1,ms=1020", first, transient, abort,
          AT(5000, 5010, READ, FIRST, .txn_number = 1, .subject = 2), commit);
@@ -148,6 +149,34 @@ static void test_a_transaction_is_one_call_with_its_retries(void **state) {
          AT(5990, 6000, COMMIT, STATEMENT, .txn_number = 2));
   EXPECT("calls=2,ms=1000", AT(0, 10, ABORT, STATEMENT | ATTEMPT_TRANSIENT, .code = ERR_NoSuchTransaction), again,
          commit);
+}
+
+// Runs transactions of 10 ms that each follow the previous one after a pause. A negative pause follows a failure.
+static const char *paced(const int64_t *pauses_ms, size_t n) {
+  begin();
+  for (int64_t i = 0, ms = 0; i <= (int64_t)n; i++) {
+    bool fails = i < (int64_t)n && pauses_ms[i] < 0;
+    struct call_attempt commit = AT(ms + 5, ms + 10, COMMIT, STATEMENT | (fails ? ATTEMPT_TRANSIENT : 0),
+                                    .txn_number = i, .code = fails ? ERR_NoSuchTransaction : 0);
+    call_joiner_add(joiner, (struct call_attempt[]){AT(ms, ms + 5, WRITE, FIRST, .txn_number = i)});
+    call_joiner_add(joiner, &commit);
+    if (i < (int64_t)n) ms += 10 + llabs(pauses_ms[i]);
+  }
+  struct call_figures total = measure(END_MS, NULL, 0).total;
+  return counts(&total);
+}
+
+#define EXPECT_PACED(expected, ...)                                                                                    \
+  assert_string_equal(paced((const int64_t[]){__VA_ARGS__}, ROWS(((const int64_t[]){__VA_ARGS__}))), expected)
+
+static void test_a_transaction_after_a_pause_is_no_retry(void **state) {
+  EXPECT_PACED("calls=2,failed=1,ms=10", -2000);
+  EXPECT_PACED("calls=1,retried=1,ms=520", -500);
+  EXPECT_PACED("calls=5,failed=1,ms=10", 30, 25, 40, -25);
+  EXPECT_PACED("calls=4,retried=1,ms=25", 30, 25, 40, -5);
+  EXPECT_PACED("calls=4,retried=1,ms=45", 30, 1, 40, -25);
+  // The application has shown that it retries, so it is merely late the second time.
+  EXPECT_PACED("calls=5,retried=2,ms=60", 30, 25, 40, -5, 30, -40);
 }
 
 static void test_a_commit_is_retried_with_its_number(void **state) {
@@ -406,6 +435,7 @@ int main(void) {
       cmocka_unit_test(test_timeoutms_allows_further_retries_until_its_deadline),
       cmocka_unit_test(test_a_go_query_does_not_show_its_deadline),
       cmocka_unit_test(test_a_transaction_is_one_call_with_its_retries),
+      cmocka_unit_test(test_a_transaction_after_a_pause_is_no_retry),
       cmocka_unit_test(test_a_commit_is_retried_with_its_number),
       cmocka_unit_test(test_a_stream_resumes_in_any_session),
       cmocka_unit_test(test_calls_without_a_known_end),
