@@ -8,6 +8,7 @@
 #include <dirent.h>
 
 #include "common/base/buf.h"
+#include "common/base/string_list.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/control/target.h"
 #include "deploy/cli/cluster/ask.h"
@@ -69,13 +70,15 @@ static int open_tail(struct arena *a, const char *path) {
   return fd;
 }
 
-// Of one daemon, of a set, or (NULL) of all.
-static bool is_meant(const char *name, const char *what) {
+// Of one daemon, of a set, or (NULL) of all. `names` replaces `what` unless it is NULL.
+static bool is_meant(const char *name, const char *what, const char *const *names) {
+  if (names) return string_in_list(name, names);
   size_t n = what ? strlen(what) : 0;
   return strcmp(name, "cluster") != 0 && (!n || (!strncmp(name, what, n) && (!name[n] || name[n] == '-')));
 }
 
-static size_t open_files(struct arena *a, const char *path, const char *what, struct file *files) {
+static size_t open_files(struct arena *a, const char *path, const char *what, const char *const *names,
+                         struct file *files) {
   DIR *folder = opendir(path);
   size_t n = 0;
   if (!folder) return 0;
@@ -84,7 +87,7 @@ static size_t open_files(struct arena *a, const char *path, const char *what, st
     struct file *f = &files[n];
     if (len <= 4 || len >= sizeof f->name || strcmp(e->d_name + len - 4, ".log") != 0) continue;
     (void)snprintf(f->name, sizeof f->name, "%.*s", (int)len - 4, e->d_name);
-    if (!is_meant(f->name, what)) continue;
+    if (!is_meant(f->name, what, names)) continue;
     f->path = arena_printf(a, "%s/%s", path, e->d_name);
     f->fd = open_tail(a, f->path);
     n += f->fd >= 0;
@@ -93,34 +96,37 @@ static size_t open_files(struct arena *a, const char *path, const char *what, st
   return n;
 }
 
-// Replaces a role in *what with the name of the member that has it now.
-[[nodiscard]] static bool resolve_role(struct arena *a, const char *folder, const char **what, struct error *err) {
-  if (!*what || !target_set_of_role(a, *what)) return true;
+// For a role or a region, sets *names to the daemons that have it now. The list ends with NULL.
+[[nodiscard]] static bool resolve_target(struct arena *a, const char *folder, const char *what, const char ***names,
+                                         struct error *err) {
+  if (!what || (!target_set_of_role(a, what) && !target_region(what))) return true;
   if (!folder_in_use(folder))
     return error_set(err, ERR_NonExistentPath,
-                     "No cluster runs in %s, so no member has a role. Specify a daemon or a replica set.", folder);
+                     "No cluster runs in %s, so no member has a %s. Specify a daemon or a replica set.", folder,
+                     target_region(what) ? "region" : "role");
   const bson_t *reply;
-  bson_t *request = ARENA_BCON(a, "do", "find-target", "what", BCON_UTF8(*what));
+  bson_t *request = ARENA_BCON(a, "do", "find-target", "what", BCON_UTF8(what));
   if (!launcher_request(a, folder, request, &reply, err)) return false;
-  struct array_reader names = array_at(reply, "names");
-  (void)array_next_str(&names, what);
+  size_t n = 0;
+  *names = arena_zalloc(a, (MAX_FILES + 1) * sizeof **names);
+  for (struct array_reader r = array_at(reply, "names"); n < MAX_FILES && array_next_str(&r, *names + n);) n++;
   return true;
 }
 
 int ask_logs(const char *name, struct command_line *line) {
   struct arena *a = line->arena;
   const struct options *o = line->options;
-  const char *what = line->words[0];
+  const char *what = line->words[0], **names = NULL;
   struct error err;
   if (locate_bypasses_launcher(line)) return remote_logs_print(line);
   const char *folder = selected_folder(&err);
-  if (!folder || !resolve_role(a, folder, &what, &err)) {
+  if (!folder || !resolve_target(a, folder, what, &names, &err)) {
     (void)print_error(&err);
     return 1;
   }
   struct file *files = arena_zalloc(a, MAX_FILES * sizeof *files);
   struct log_lines lines = {0};
-  size_t n = open_files(a, folder, what, files);
+  size_t n = open_files(a, folder, what, names, files);
   if (!n) {
     (void)fprintf(stderr, "%s has no log of %s.\n", text_plain(a, folder), what ? text_plain(a, what) : "any daemon");
     return 1;

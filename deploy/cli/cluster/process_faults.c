@@ -13,6 +13,7 @@
 #include "common/tools/control/target.h"
 #include "common/service/faults/closing_notice.h"
 #include "common/service/faults/fault_timers.h"
+#include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/fleet_controller.h"
 #include "deploy/cli/cluster/leaders.h"
@@ -394,6 +395,12 @@ static const char *quiescing_text(struct operation *op, const struct action *x) 
                       found.n > 1 ? "they have" : "it has");
 }
 
+static bool has_cut_member(const struct targets *t) {
+  for (size_t i = 0; i < t->n; i++)
+    if (t->members[i]->cut || member_has_cuts(t->members[i])) return true;
+  return false;
+}
+
 [[nodiscard]] static bool run_revive(struct operation *op, struct action *x, struct error *err) {
   const char *text = "";
   for (size_t i = 0; i < x->asked.n; i++) {
@@ -411,6 +418,10 @@ static const char *quiescing_text(struct operation *op, const struct action *x) 
   }
   if (x->region) text = describe_done(op->arena, x, "runs again", "run again");
   announce_region(x, "revived", text);
+  if (x->region && has_cut_member(&x->done))
+    text = arena_printf(
+        op->arena,
+        "%s, but some of the region's links are still cut, so its daemons may not serve until you repair them", text);
   const char *quiescing = x->done.n ? NULL : quiescing_text(op, x);
   if (quiescing) return x->what ? error_set(err, ERR_BadValue, "%s", quiescing) : finish(op, x, quiescing);
   return check_any_done(op->arena, x, "is already running", err) &&

@@ -1,3 +1,4 @@
+#include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/restart.h"
 
 #include "common/base/clock.h"
@@ -90,7 +91,8 @@ bool member_revive(struct operation *op, struct fleet *f, struct member *m, stru
   if (is_router(m) && f->routers_wait)
     return error_set(err, ERR_IllegalOperation, "The routers will start by themselves when %s.",
                      routers_wait_text(op->arena, f));
-  bool blocked = is_router(m) && !routers_can_start(op, f);
+  bool blocked = is_router(m) &&
+                 (m->cut || (f->config->leader && members_are_cut(m, f->config->leader)) || !routers_can_start(op, f));
   if (m->pid) return true; // another request has started it meanwhile
   if (!member_start(f, m, err)) return false;
   enum start_outcome outcome = member_wait_for_start(op, m, blocked ? BLOCKED_START_MS : START_MS, err);

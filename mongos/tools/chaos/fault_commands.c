@@ -83,6 +83,9 @@ static struct command_note begin_note(const struct request *r, const char *name,
 [[nodiscard]] static bool run_delay(struct request *r, bson_t *reply, struct error *err) {
   int64_t ms = 0;
   if (!read_target(r, &ms, err)) return false;
+  if (target_region(r->coll))
+    return error_set(err, ERR_BadValue,
+                     "%s cannot delay a region's links. Use {shardletFault: 'delay', what, duration}.", r->name);
   if (strcmp(r->coll, "mongos") != 0) return send_millis(r, "delay", "_shardletDelay", ms, reply, err);
   struct roster_daemon self = {.name = router_of(r)->host_port, .id = router_of(r)->host_port};
   struct command_note note = begin_note(r, "delay", ms, &(struct daemon_list){&(struct roster_daemon *){&self}, 1});

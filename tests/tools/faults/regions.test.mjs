@@ -78,6 +78,9 @@ test('the faults on a region under a launcher', async t => {
     await c.insertOne({}, { writeConcern: { w: 'everywhere' } });
     const { queryPlanner } = await client.db('shop').command({ explain: { find: 'c' } }, { readPreference: { mode: 'nearest', tags: [{ region: 'ap' }] } });
     assert.equal(`127.0.0.1:${queryPlanner.winningPlan.shards[0].serverInfo.port}`, members.find(m => m.name === 'sh1-3').host);
+    await assert.rejects(client.db('admin').command({ shardletDelay: 'region:eu', millis: 200 }), /cannot delay a region's links/);
+    const logs = await expectExit(0, ['logs', 'region:eu', '--port', cluster.port]);
+    assert.deepEqual([...new Set(logs.match(/(?<=^\S+ +)\S+/gm))].sort(), ['cfg-2', 'mongos-2', 'sh1-2']);
     await assert.rejects(cluster.kill('region:moon'), /There is no region 'moon'. These exist: region:us, region:eu, region:ap/);
   });
 
@@ -128,6 +131,15 @@ test('the faults on a region under a launcher', async t => {
     assert.match((await cluster.restart('region:ap')).text, /^2 daemons in region ap were restarted one at a time in .* are the primaries\.$/);
     await cluster.kill('sh1-3');
     await expectEvents('stalled region:ap', 'continued region:ap', 'lag region:eu', 'lag region:eu', 'stopping region:ap', 'killed sh1-3');
+  });
+
+  await t.test('the revival of a cut region names the cut', async () => {
+    await cluster.revive('sh1-3');
+    await cluster.cut('region:eu');
+    await cluster.kill('region:eu');
+    assert.match(await expectExit(0, ['revive', 'region:eu', '--port', cluster.port]), /^3 daemons in region eu run again, but some of the region's links are still cut/);
+    await cluster.join();
+    await whole();
   });
 
   await t.test('a new shard is dealt out too', async () => {

@@ -67,7 +67,7 @@ static void write_collection(struct operation *op, struct watch_writer *w) {
 static void drop_database(struct operation *op, struct watch_writer *w) {
   struct error err;
   bson_t *body = doc_of_int32(op->arena, "dropDatabase", 1);
-  if (!w->is_temporary || !w->may_exist || writer_call(op, w, w->database, body, READ_MS, &err)) return;
+  if (!w->is_temporary || !w->may_exist || writer_call(op, w, w->database, body, VERIFY_MS, &err)) return;
   (void)fprintf(stderr, "The database %s could not be dropped: %s\n", w->database, text_plain(op->arena, err.message));
 }
 
