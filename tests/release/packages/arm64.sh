@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the static program for arm64, and runs failover-and-migration.mjs on it under QEMU.
+# Builds the static program for arm64, and runs failover-and-migration.mjs on it under QEMU. With the argument `build`, it only builds.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 build=${BUILD:-build}
@@ -10,6 +10,7 @@ if [[ $(dpkg --print-architecture) != arm64 ]] && command -v micromamba >/dev/nu
   PATH=$(realpath "$build/gcc/bin"):$PATH
 fi
 make --no-print-directory -s static BUILD="$build" ARCHITECTURES=arm64
+[[ ${1:-} != build ]] || exit 0
 [[ $(dpkg --print-architecture) == arm64 ]] || build+=/arm64
 
 # The kernel starts a foreign program only if root has registered an emulator, so each program gets a wrapper.

@@ -94,6 +94,6 @@ export function allJobs(build) {
     aloneJob('tests/tools/page/run.mjs'),
     { ...aloneJob('tests/release/kubernetes/run.mjs'), absent: process.env.KUBE_CONTEXT ? undefined : 'KUBE_CONTEXT does not name a Kubernetes cluster' },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/release/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
-    { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64, prepare: [...IN_SPARE_TIME, 'make', 'static', `BUILD=${ordinary.folder}`, 'ARCHITECTURES=arm64'] },
+    { ...aloneJob('tests/release/packages/arm64.sh'), absent: withoutArm64, prepare: [...IN_SPARE_TIME, 'tests/release/packages/arm64.sh', 'build'] },
   ];
 }
