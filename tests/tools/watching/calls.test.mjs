@@ -64,19 +64,23 @@ async function play(t, { uri, selection }, faults, clients) {
 // The fail point makes the driver retry at once, so that each rule is needed on a machine of any speed.
 test('the report joins the retries of each kind of call', async t => {
   const { uri } = await startWithoutLauncher(t, {}), { host } = new URL(uri), steps = path.join(work, 'steps');
-  const failures = [['insert', 'default'], ['find', 'default'], ['update', 'withTransaction'], ['commitTransaction', 'withTransaction'], ['getMore', 'stream'],
-    ['insert', 'retryWrites'], ['find', 'timeoutMS', 2], ['update', 'givesUp']];
+  const drop = { closeConnection: true }, failures = [
+    ['insert', 'node-default', drop], ['find', 'node-default', drop], ['update', 'node-withTransaction', drop],
+    ['commitTransaction', 'node-withTransaction', drop], ['getMore', 'node-stream', drop], ['insert', 'node-retryWrites', drop],
+    // After a network error, the driver would discard the session, and the next transaction could not look like a retry.
+    ['update', 'node-givesUp', { errorCode: 24 }],
+    // The Node.js driver ignores timeoutMS.
+    ...python ? [['find', 'python-timeoutMS', { errorCode: 6 }, 2]] : [],
+  ];
   const causeFailures = async () => {
     await until(() => fs.existsSync(steps), 'the script');
     await sleep(1000); // The report must first see the pace of the application that gives up.
-    for (const [command, app, times = 1] of failures) {
-      const data = { failCommands: [command], appName: `node-${app}`, closeConnection: true };
-      await (await failPoint({ host }, 'failCommand', data, { times })).reached(times);
-    }
+    for (const [command, appName, failure, times = 1] of failures)
+      await (await failPoint({ host }, 'failCommand', { failCommands: [command], appName, ...failure }, { times })).reached(times);
     fs.rmSync(steps);
   };
   const script = `: >${steps}; while [ -e ${steps} ]; do sleep 0.1; done; shardlet stall sh1 --for 2s; sleep 2.5`;
-  const [{ report }] = await Promise.all([play(t, { uri, selection: ['--uri', uri] }, script, ['node']), causeFailures()]);
+  const [{ report }] = await Promise.all([play(t, { uri, selection: ['--uri', uri] }, script, Object.keys(CLIENTS)), causeFailures()]);
   const of = name => report.applications.find(({ app }) => app === `node-${name}`);
   assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 1 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
   assert.ok(of('givesUp').failed >= 1);

@@ -85,7 +85,6 @@ const applications = [
     ['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1000 })],
   ]],
   ['maxTimeMS-socketTimeoutMS', { socketTimeoutMS: 1500 }, [['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1500 })]]],
-  ['timeoutMS', { timeoutMS: 2000 }, [insert, find]],
   ['retryWrites', { retryWrites: false }, [insert]],
   ['withTransaction', {}, [transaction]],
   ['givesUp', {}, [singleTry]],
