@@ -96,6 +96,8 @@ struct index_change {
 [[nodiscard]] static const struct index *find_index(struct arena *a, const struct collection *c,
                                                     const struct index_change *m, struct error *err) {
   const struct index *i = m->name ? collection_index(c, m->name) : collection_public_index_by_key(c, m->key);
+  // The search for duplicates would miss the keys that a running build has not added yet.
+  if (i && !i->ready && m->unique.given) i = NULL;
   if (!i)
     error_set(err, ERR_IndexNotFound, "cannot find index %s for ns %s", m->name ? m->name : doc_text(a, m->key), c->ns);
   const struct index *beside = i && !m->name ? index_beside(c, i) : NULL;
