@@ -31,11 +31,12 @@ static void replace_array(struct operation *op, const char *field, const bson_t 
   link_delays_adopt(op->loop, next, nullptr);
 }
 
-// A command raises the version by far more than a look at the cluster does, so it wins if they coincide.
+// A command raises the version by far more than a look at the cluster does, so it wins if they coincide. The random
+// part separates the commands on two sides of a partition, because tables with equal versions would never be exchanged.
 void link_delays_set_rules(struct operation *op, const bson_t *rules) {
   enum { COMMAND_STEP = 1000 };
-  int64_t now_ms = clock_wall_ms();
-  replace_array(op, "rules", rules, BSON_MAX(now_ms, own_version() + COMMAND_STEP));
+  int64_t next = own_version() + COMMAND_STEP + (int64_t)(random_u64() % COMMAND_STEP), now_ms = clock_wall_ms();
+  replace_array(op, "rules", rules, BSON_MAX(now_ms, next));
 }
 
 // `known` is the daemon's present row, or NULL. A roster may lack the region of a daemon that does not respond.

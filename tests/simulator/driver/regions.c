@@ -37,13 +37,32 @@ static int64_t rules_of(const struct member_daemon *d) {
   return sum;
 }
 
+// An operator can remove a member from its set, and no later delay concerns that member.
+static bool was_removed(struct fleet *f, const struct member_daemon *d) {
+  const struct member_daemon *primary = d->set < 0 ? NULL : fleet_primary(f, d->set);
+  if (!primary) return false;
+  mongoc_client_t *c = fleet_direct_client(primary, CALL_MS);
+  bson_t reply, member;
+  bool is_missing = command(c, "admin", &reply, "{'replSetGetConfig':1}");
+  for (struct array_reader members = array_at(&reply, "config.members"); array_next_doc(&members, &member);)
+    is_missing &= doc_i64(&member, "_id", -1) != d->member;
+  bson_destroy(&reply);
+  mongoc_client_destroy(c);
+  return is_missing;
+}
+
 // Returns the value of rules_of() that all daemons have, or -1 if they keep differing.
 static int64_t await_agreement(struct fleet *f) {
   for (int64_t end = now_ms() + AGREEMENT_MS; now_ms() < end; wait_ms(POLL_MS)) {
-    int64_t first = rules_of(&f->daemons[0]);
-    int equal = 1;
-    while (equal < f->n && rules_of(&f->daemons[equal]) == first) equal++;
-    if (first >= 0 && equal == f->n) return first;
+    int64_t agreed = -1;
+    bool is_equal = true;
+    for (const struct member_daemon *d = f->daemons; is_equal && d < f->daemons + f->n; d++) {
+      if (was_removed(f, d)) continue;
+      int64_t rules = rules_of(d);
+      is_equal = rules >= 0 && (agreed < 0 || rules == agreed);
+      agreed = rules;
+    }
+    if (is_equal) return agreed;
   }
   return -1;
 }
