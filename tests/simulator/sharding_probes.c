@@ -1,11 +1,13 @@
 // Translates the members' log entries and reads into the events of rules/rules.h.
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared.h"
+#include "common/repl/writes/confirm.h"
 #include "common/store/change.h"
 #include "common/store/change_reader.h"
 #include "common/store/session_index.h"
@@ -18,6 +20,7 @@
 
 WRAPPED(node_enter);
 WRAPPED(node_still);
+WRAPPED(repl_confirm);
 
 struct applying {
   struct store *store;
@@ -235,18 +238,44 @@ static void note_last_member(const struct request *r, const struct node *n) {
     situations_note(served_term == repl_term(n->repl) ? SITUATION_LAST_PRIMARY : SITUATION_LAST_SECONDARY);
 }
 
+// A request that is in node_enter().
+static struct entering {
+  const struct request *request;
+  const char *ns;
+  struct access **access;
+  bool is_checked;
+  struct entering *prev, *next;
+} *entering;
+
 // Snapshots, secondaries and former primaries may serve an earlier placement.
-bool __wrap_node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out,
-                       struct error *err) {
-  if (!__real_node_enter(r, a, ns, write, out, err)) return false;
-  struct access *x = *out;
-  const struct node *n = request_node(r);
-  const struct collection *c = store_collection(n->store, ns);
-  note_last_member(r, n);
-  if (!write) probe_lag_read(r, x);
-  if (write || !c || !x->owner_map || x->view || !repl_is_primary(n->repl)) return true;
+static void check_read(struct entering *e) {
+  struct access *x = *e->access;
+  const struct node *n = request_node(e->request);
+  const struct collection *c = store_collection(n->store, e->ns);
+  bool is_due = !e->is_checked && c && x->owner_map && !x->view && repl_is_primary(n->repl);
+  e->is_checked = true;
+  if (!is_due) return;
   struct rule_range all = range_of(c, chunk_map_key(x->owner_map)->pattern);
   if (rules_is_current(machine_current()->index, set_number(x->shard)))
     rules_read(set_number(x->shard), &all, serves, x);
+}
+
+// A read is accepted before it waits for rule V9. A range may migrate during that wait, as during any running read.
+bool __wrap_repl_confirm(struct operation *op, struct repl *r, struct error *err) {
+  for (struct entering *e = entering; e; e = e->next)
+    if (e->request->op == op && (*e->access)->owner_map && e->request->read_level != LEVEL_SNAPSHOT) check_read(e);
+  return __real_repl_confirm(op, r, err);
+}
+
+bool __wrap_node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out,
+                       struct error *err) {
+  struct entering e = {r, ns, out, .is_checked = write};
+  DL_APPEND(entering, &e);
+  bool ok = __real_node_enter(r, a, ns, write, out, err);
+  DL_DELETE(entering, &e);
+  if (!ok) return false;
+  note_last_member(r, request_node(r));
+  if (!write) probe_lag_read(r, *out);
+  check_read(&e);
   return true;
 }

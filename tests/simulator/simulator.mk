@@ -36,7 +36,7 @@ $(Q)$(LD) -r --force-group-allocation -o $@.all $(filter %.o %.a,$^) $(1) $(BSON
 $(Q)objcopy --redefine-syms=$(SIMULATOR)/renamed.txt --wildcard --keep-global-symbol='$(2)' $(3) $@.all $@ && rm $@.all
 endef
 SIMULATOR_PROBES := store_apply_long log_file_write log_file_cut consensus_start consensus_persisted consensus_receive sqlite3_step \
-	fail_point_pause node_enter node_still repl_wait_write_concern majority_point_note_entry majority_point_advance majority_point_tick \
+	fail_point_pause node_enter node_still repl_confirm repl_wait_write_concern majority_point_note_entry majority_point_advance majority_point_tick \
 	pacing_note_position
 $(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shardd shardlet) $(BUILD)/obj/tests/simulator/probes.o \
 	$(BUILD)/obj/tests/simulator/sharding_probes.o $(BUILD)/obj/tests/simulator/lag_probes.o $(LINK) tests/simulator/daemons.ld $(SIMULATOR)/renamed.txt
