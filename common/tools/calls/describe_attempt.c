@@ -192,8 +192,8 @@ static void describe_connection(const struct request *r, const bson_t *reply, st
     a->start_us = BSON_MIN(a->start_us, a->end_us - connection_silent_ms(r->conn) * 1000);
     a->end_us = BSON_MAX(a->start_us, BSON_MIN(d.at_us, a->end_us));
   } else if (reply ? bson_empty(reply) : delivery_is_withheld(r->conn)) {
-    a->flags |=
-        ATTEMPT_DROPPED; // A fail point or a chaos fault has emptied the reply, or a fault will close the connection.
+    // A fail point or a chaos fault has emptied the reply, or a fault will close the connection.
+    a->flags |= ATTEMPT_DROPPED;
   }
 }
 
