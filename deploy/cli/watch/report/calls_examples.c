@@ -118,7 +118,8 @@ static const char *example_text(struct arena *a, const struct story *story, cons
     return arena_printf(a, "%.*s: %s%s", (int)story->subject_bytes, story->text, outcome, doubt);
   bool has_reply = c->key.code || c->key.outcome == CALL_SUCCEEDED;
   if (is_single && has_reply && c->longest_ms < story->ms + SAME_TIME_MS) return arena_strdup(a, story->text);
-  return arena_printf(a, "%s %s%s%s", story->text, is_single ? "" : "Its session repeated the command. ", outcome,
+  return arena_printf(a, "%s %s%s%s", story->text,
+                      is_single ? "" : "Its session repeated the command, which counts as a retry. ", outcome,
                       is_single ? "" : doubt);
 }
 
