@@ -20,7 +20,8 @@ import { until } from '../../support/wait.mjs';
 import { administer, pool, send } from '../../support/wire.mjs';
 import { disagreements } from './calls/compare.mjs';
 
-const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
+// The client needs timeoutMS, which the PyMongo of Debian 12 lacks.
+const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'from pymongo import timeout']).status === 0);
 const CLIENTS = { node: [process.execPath, 'client.mjs'], ...python && { python: [python, 'client.py'] } };
 
 /** Returns the cluster's URI, and the options with which `watch` finds it. */
