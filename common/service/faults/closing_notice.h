@@ -9,7 +9,7 @@ struct closing_notice {
   bool is_crash;           // the process ends too
 };
 
-enum { CLOSING_NOTICE_MS = 500 };
+enum { CLOSING_NOTICE_MS = 1000 };
 
 // Sets the hook, which may yield for less than CLOSING_NOTICE_MS. NULL removes it.
 typedef void closing_observer(struct operation *op, struct closing_notice notice);

@@ -21,8 +21,11 @@ enum {
   UNREAD_US = 10000000,
   GRACE_US = 5000000,
   RACE_US = 250000, // a busy client can need this long to close a connection
-  NEXT_FETCH_MS = 300,
+  NEXT_FETCH_MS = 700,
+  ACTIVE_US = 1000000,
+  BUSY_CLIENT_MS = 250,
   ARRIVAL_MS = 10,
+  LAST_FETCH_MS = NEXT_FETCH_MS + BUSY_CLIENT_MS + ARRIVAL_MS,
   OWN_CLIENT = -1,
 };
 
@@ -99,13 +102,30 @@ static void correct_last_attempt(uint64_t connection) {
   current->ring[current->next++ % CAPACITY] = a;
 }
 
+// Returns true if the applications have been active, but no request other than a cursor's wait for data is withheld yet.
+static bool expects_request(struct loop *l) {
+  int64_t now_us = clock_mono_us();
+  struct call_attempt a;
+  if (!current || !current->next || now_us - current->ring[(current->next - 1) % CAPACITY].end_us > ACTIVE_US)
+    return false;
+  for (const struct trace *t = traces_running(l); t; t = t->notices.next)
+    if (!t->is_job && describe(t, NULL, 0, now_us, &a) && a.flags & ATTEMPT_DROPPED && !(a.flags & ATTEMPT_AWAITS))
+      return false;
+  return true;
+}
+
+// A busy client may not have read its replies yet. If the connections closed now, it would send its next requests before it
+// notices that, and they would fail unseen.
 static void await_last_requests(struct operation *op, const char *application) {
+  int64_t until_us = clock_mono_us() + BUSY_CLIENT_MS * 1000L;
   client_cuts_withhold(application);
+  while (clock_mono_us() < until_us && expects_request(op->loop))
+    if (!op_sleep(op, 1, NULL)) return;
   (void)op_sleep(op, ARRIVAL_MS, NULL);
 }
 
 static void prepare_closing(struct operation *op, struct closing_notice notice) {
-  static_assert(NEXT_FETCH_MS + ARRIVAL_MS < CLOSING_NOTICE_MS);
+  static_assert(LAST_FETCH_MS + 1 < CLOSING_NOTICE_MS);
   bool timed_out;
   if (clock_mono_us() - fetched_us > NEXT_FETCH_MS * 1000L) return; // The reader has left.
   if (!notice.is_crash) {
@@ -113,7 +133,7 @@ static void prepare_closing(struct operation *op, struct closing_notice notice) 
     return;
   }
   n_waiting_kills++;
-  (void)event_wait_for(op, &last_fetch, NEXT_FETCH_MS, &timed_out, NULL);
+  (void)event_wait_for(op, &last_fetch, LAST_FETCH_MS, &timed_out, NULL);
   n_waiting_kills--;
   (void)op_sleep(op, 1, NULL); // The fetch sends its reply meanwhile.
 }

@@ -65,7 +65,8 @@ test('the report outlives a router, and keeps its requests', quickToo(), async t
   for (const file of ['day.md', 'day.html']) assert.match(read(file), /&lt;shop&gt;: .*1 call, of which at least 1 failed/);
 });
 
-// No call takes 100 ms, so none of them is likely to be running at an ordinary fetch.
+// No call takes 100 ms, so none of them is likely to be running at an ordinary fetch. The client's event loop is mostly blocked,
+// so it usually has no call in flight when the fault begins, and it then sends some before it notices the fault.
 for (const [fault, options] of [
   ['kill mongos-1', { shards: 1, routers: 2 }], ['kill rs0-primary', { shards: 0, members: 3 }],
   ['cut mongos --from app:shop --close --for 1s', { shards: 1 }], ['kill mongos --for 1s', undefined],
@@ -74,13 +75,16 @@ for (const [fault, options] of [
     if (!options) process.env.SHARDLET_SELF_RESTART = '1';
     t.after(() => delete process.env.SHARDLET_SELF_RESTART);
     const { uri } = options ? (await launch(t, options)).cluster : await startWithoutLauncher(t, {});
-    const client = new MongoClient(uri, { appName: 'shop', retryWrites: false, minPoolSize: 16 }), orders = client.db('shop').collection('orders');
+    // Without the threshold, the driver could avoid a router whose first handshake was slow.
+    const client = new MongoClient(uri, { appName: 'shop', retryWrites: false, localThresholdMS: 10000 }), orders = client.db('shop').collection('orders');
     t.after(() => client.close());
     await orders.insertOne({});
     let running = true, failed = 0;
     const load = Promise.all(Array.from({ length: 16 }, async () => {
       while (running) await orders.insertOne({}).catch(() => failed++);
     }));
+    const blocking = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40), 1);
+    t.after(() => clearInterval(blocking));
     const watch = ['watch', '--uri', uri, '--limit=shop:failed=0', '--report=quick.json'];
     await expectExit(1, [...watch, '--', 'sh', '-c', `sleep 0.5; shardlet ${fault}; sleep 2`]).finally(() => { running = false; });
     await load;
