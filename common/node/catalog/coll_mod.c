@@ -412,7 +412,9 @@ struct coll_mod {
     return DDL_COMPATIBLE;
   }
   if (!c) error_set(err, ERR_NamespaceNotFound, "ns does not exist");
-  if (!c || !check_capped(c, m->body, err) || !time_series_check_coll_mod(c, m->body, err)) return DDL_FAILS;
+  if (!c || !ddl_check_no_build(d, c, err) || !check_capped(c, m->body, err) ||
+      !time_series_check_coll_mod(c, m->body, err))
+    return DDL_FAILS;
   m->again = m->checked && c->generation != m->checked;
   if (m->again) return DDL_COMPATIBLE;
   if (m->of_index && !add_index_change(d, w, c, &m->index, m->body, m->reply, &alters, err)) return DDL_FAILS;

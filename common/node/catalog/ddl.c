@@ -72,6 +72,16 @@ bool ddl_evaluate(struct ddl *d, struct write *w, const char *ns, ddl_evaluation
   }
 }
 
+bool ddl_check_no_build(const struct ddl *d, const struct collection *c, struct error *err) {
+  if (!catalog_change_conflicts(d->command) || (d->access && d->access->owner_map)) return true;
+  for (size_t i = 0; i < c->n_indexes; i++)
+    if (!c->indexes[i]->ready)
+      return error_set(err, ERR_BackgroundOperationInProgressForNamespace,
+                       "The index %s of %s is being built. Repeat this command when it is ready", c->indexes[i]->name,
+                       c->ns);
+  return true;
+}
+
 bool ddl_was_done(struct ddl *d, const bson_t **reply) {
   bson_t *answer = arena_bson(d->op->arena);
   *reply = answer;

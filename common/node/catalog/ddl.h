@@ -52,6 +52,10 @@ struct collection *ddl_namespace(struct store *s, const char *ns);
 [[nodiscard]] bool ddl_drop_database(struct ddl *d, const char *db, struct error *err);
 [[nodiscard]] bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err);
 
+// With realisticFailures, fails with BackgroundOperationInProgressForNamespace (12587) if a client's command meets an index
+// build. A tracked collection is exempt, because its other shards would still apply the command. Does not yield.
+[[nodiscard]] bool ddl_check_no_build(const struct ddl *d, const struct collection *c, struct error *err);
+
 struct create_indexes_result {
   int32_t before, after;
   bool all_existed;

@@ -227,9 +227,10 @@ void capped_note_change(struct batch *b, const struct collection *c, const bson_
   struct write *w = write_begin(d->op, d->node->repl);
   if (!ddl_lock(d, w, ns, err)) return false;
   const struct collection *c = store_collection(d->node->store, ns);
-  if (!c) {
+  if (!c) error_set(err, ERR_NamespaceNotFound, "source collection %s does not exist", ns);
+  if (!c || !ddl_check_no_build(d, c, err)) {
     write_abandon(w);
-    return error_set(err, ERR_NamespaceNotFound, "source collection %s does not exist", ns);
+    return false;
   }
   bson_t *options = arena_bson(d->op->arena);
   capped_append(ARENA_BCON(d->op->arena, "capped", BCON_BOOL(true), "size", BCON_INT64(size)), options);
