@@ -20,7 +20,7 @@ enum attempt_flags : uint16_t {
   ATTEMPT_IN_TRANSACTION = 1 << 1,
   ATTEMPT_STARTS_TRANSACTION = 1 << 2,
   ATTEMPT_OF_STREAM = 1 << 3, // a failed getMore can lack this flag
-  ATTEMPT_RESUMES = 1 << 4,   // it opens a change stream at a token or a time
+  ATTEMPT_RESUMES = 1 << 4,   // it opens a change stream at a token or a time, or a transaction with afterClusterTime
   ATTEMPT_AWAITS = 1 << 5,    // a getMore has waited for new data
   // The error:
   ATTEMPT_RETRIABLE = 1 << 6, // drivers retry a read or resume a stream after it
@@ -47,8 +47,9 @@ struct call_attempt {
   uint64_t id;      // the opid
   uint64_t session; // a hash of the lsid, or 0
   int64_t txn_number;
-  // A hash of what a retry repeats. That is the namespace for a change stream or a getMore, the command's name and namespace
-  // in a transaction, and the whole command for another read.
+  // A hash of what a retry repeats. That is the namespace for a change stream or a getMore, and the whole command for a read
+  // outside transactions. In a transaction, the low 32 bits cover the command's name and namespace. The others cover its
+  // arguments, which a retry may compute again.
   uint64_t subject;
   // The time in which the client waited, in clock_mono_us() time. It begins after the time for which a getMore may await
   // data, and it ends when the connection closes.
@@ -61,7 +62,7 @@ struct call_attempt {
   uint8_t application; // a position in the daemon's list of names, or ATTEMPT_FURTHER_APPLICATIONS
 };
 
-enum { ATTEMPT_FORMAT = 1, ATTEMPT_FURTHER_APPLICATIONS = UINT8_MAX };
+enum { ATTEMPT_FORMAT = 2, ATTEMPT_FURTHER_APPLICATIONS = UINT8_MAX };
 
 static_assert(sizeof(struct call_attempt) == 64 && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__);
 

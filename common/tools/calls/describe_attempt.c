@@ -43,9 +43,17 @@ static uint64_t hash_arguments(uint64_t hash, const bson_t *body) {
   return hash;
 }
 
+static uint64_t subject_of_statement(uint64_t hash, const struct request *r) {
+  const struct message *m = r->message;
+  uint64_t arguments = hash_arguments(hash, &m->body);
+  for (size_t i = 0; i < m->n_sequences; i++)
+    arguments = hash_bytes(arguments, m->sequences[i].data, m->sequences[i].len);
+  return arguments << 32 | (uint32_t)hash_text(hash_text(hash, r->command->name), r->coll ? r->coll : "");
+}
+
 static uint64_t subject_of(const struct request *r, enum attempt_kind kind) {
   uint64_t hash = hash_text(0, r->db);
-  if (r->autocommit_given) return hash_text(hash_text(hash, r->command->name), r->coll ? r->coll : "");
+  if (r->autocommit_given) return subject_of_statement(hash, r);
   if (kind == ATTEMPT_READ) return hash_arguments(hash, &r->message->body);
   if (kind == ATTEMPT_GET_MORE) return hash_text(hash, doc_str(r->body, "collection", ""));
   return hash_text(hash, r->coll ? r->coll : "$cmd.aggregate");
@@ -82,6 +90,10 @@ static void describe_session(const struct request *r, struct call_attempt *a) {
   a->txn_number = r->txn_number;
   a->flags |= ATTEMPT_HAS_NUMBER | (r->autocommit_given ? ATTEMPT_IN_TRANSACTION : 0) |
               (r->starts_transaction ? ATTEMPT_STARTS_TRANSACTION : 0);
+  bson_t concern;
+  if (r->starts_transaction && doc_doc(&r->message->body, "readConcern", &concern) &&
+      doc_has(&concern, "afterClusterTime"))
+    a->flags |= ATTEMPT_RESUMES;
 }
 
 // --- the driver's deadline ---

@@ -69,9 +69,9 @@ test('the report joins the retries of each kind of call', async t => {
     ['insert', 'node-default', drop], ['find', 'node-default', drop], ['update', 'node-withTransaction', drop],
     ['commitTransaction', 'node-withTransaction', drop], ['getMore', 'node-stream', drop], ['insert', 'node-retryWrites', drop],
     // After a network error, the driver would discard the session, and the next transaction could not look like a retry.
-    ['update', 'node-givesUp', { errorCode: 24 }],
+    ['update', 'node-givesUp', { errorCode: 24 }, 2], ['update', 'node-withTransaction', { errorCode: 24 }],
     // The Node.js driver ignores timeoutMS.
-    ...python ? [['find', 'python-timeoutMS', { errorCode: 6 }, 2]] : [],
+    ...python ? [['find', 'python-timeoutMS', { errorCode: 6 }, 2], ['find', 'python-withTransaction', { errorCode: 24 }]] : [],
   ];
   const causeFailures = async () => {
     await until(() => fs.existsSync(steps), 'the script');
@@ -84,7 +84,7 @@ test('the report joins the retries of each kind of call', async t => {
   const [{ report }] = await Promise.all([play(t, { uri, selection: ['--uri', uri] }, script, Object.keys(CLIENTS)), causeFailures()]);
   const of = name => report.applications.find(({ app }) => app === `node-${name}`);
   assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 1 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
-  assert.ok(of('givesUp').failed >= 1);
+  assert.ok(of('givesUp').failed >= 2);
   assert.deepEqual(['default', 'withTransaction', 'stream', 'duplicate'].map(name => of(name).failed), [0, 0, 0, 0]);
 });
 

@@ -265,6 +265,7 @@ static void follow_cluster(struct operation *op, void *calls) {
     const struct daemon_state *former = primary;
     add_new_sources(c, op->loop);
     primary = primary_of(c->feed->evidence);
+    if (former && primary) since_us -= PROBE_MS * 1000L;
     if (c->feed->plain && (!primary || primary != former))
       call_tally_gap(c->tally, since_us, clock_mono_us(),
                      "The replica set had no primary, so calls that gave up while looking for one are missing.");

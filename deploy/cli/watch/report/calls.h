@@ -51,6 +51,8 @@ struct call_example {
   const char *app, *text; // whole sentences, which begin like "insert on shop.orders by checkout"
 };
 
+enum { PROBE_MS = 1000 }; // from a change to the probe that shows it
+
 // A time for which evidence is missing. Within it, counts are lower bounds, and a silence may have been shorter.
 struct call_gap {
   int64_t start_ms, end_ms;

@@ -28,8 +28,9 @@ struct open_call {
   bool is_applied, is_aborted;
   bool is_dirty; // an attempt has met a network error, after which a driver gives an implicit session to no other call
   bool has_unknown_end;
-  bool is_followed; // its session has begun another call
-  bool has_server;  // after its latest reply, including that to an abort, the driver need not look for a server
+  bool is_followed;      // its session has begun another call
+  bool has_cluster_time; // a reply has given its client an operationTime
+  bool has_server;       // after its latest reply, including that to an abort, the driver need not look for a server
 };
 
 struct session {
@@ -39,11 +40,13 @@ struct session {
   struct session *prev, *next;
 };
 
-// The times between an application's transactions on the same session.
-struct pace {
-  int64_t shortest_pause_us; // after a commit
-  int samples;               // the number of such pauses, up to PACE_SAMPLES
-  bool retries;              // a transaction has followed a failed one sooner than that
+// How an application's next transaction follows a committed one on the same session, where it cannot be a retry.
+struct habits {
+  int64_t shortest_pause_us;
+  int samples;         // the number of such pauses, up to PACE_SAMPLES
+  bool retries;        // a transaction has followed a failed one sooner than that
+  bool keeps_sessions; // one has had afterClusterTime
+  bool repeats;        // one has followed promptly with an identical first command
 };
 
 struct call_joiner {
@@ -55,7 +58,7 @@ struct call_joiner {
   struct open_call broken[MAX_BROKEN_STREAMS];
   size_t n_broken;
   bool lacks_deadline[CALLS_MAX_APPLICATIONS + 1]; // the application's latest write had no maxTimeMS
-  struct pace paces[CALLS_MAX_APPLICATIONS + 1];
+  struct habits habits[CALLS_MAX_APPLICATIONS + 1];
 };
 
 struct call_joiner *call_joiner_new(struct arena *a, call_receiver *receive, void *ctx) {
@@ -107,6 +110,7 @@ static enum call_kind kind_of(const struct call_attempt *a) {
 
 static void extend(struct open_call *c, const struct call_attempt *a) {
   c->call.end_us = BSON_MAX(a->end_us, c->call.start_us);
+  c->has_cluster_time |= !(a->flags & NO_REPLY) || a->flags & ATTEMPT_RESUMES;
   c->has_server = !(a->flags & NO_REPLY) && !starts_server_search(a->code);
   bool is_troubled = attempt_has_failed(a) || duration_us(a) >= TRACE_SLOW_US;
   if (is_troubled && !c->call.example && a->kind != ATTEMPT_ABORT) c->call.example = a->id;
@@ -171,7 +175,8 @@ static bool has_same_number(const struct open_call *c, const struct call_attempt
 
 // A call with a later deadline is another call.
 static bool repeats_command(const struct open_call *c, const struct call_attempt *a) {
-  return a->subject == c->first.subject && a->start_us - c->call.end_us < RETRY_US &&
+  uint64_t compared = a->flags & ATTEMPT_IN_TRANSACTION ? UINT32_MAX : UINT64_MAX;
+  return !((a->subject ^ c->first.subject) & compared) && a->start_us - c->call.end_us < RETRY_US &&
          a->max_time_ms <= c->first.max_time_ms;
 }
 
@@ -210,32 +215,53 @@ static bool has_transient_error(const struct open_call *c) {
          (last->kind != ATTEMPT_COMMIT && met_network_error(last) && (c->is_aborted || !is_barely_seen(last)));
 }
 
-static void note_pause(struct pace *p, const struct open_call *c, const struct call_attempt *a) {
+static int64_t longest_backoff_us(const struct open_call *c) {
+  int64_t us = BACKOFF_US;
+  for (uint32_t i = 0; i < c->call.attempts && us < MAX_BACKOFF_US; i++) us += us / 2;
+  return us;
+}
+
+static bool repeats_promptly(const struct open_call *c, const struct call_attempt *a) {
+  return a->subject == c->first.subject &&
+         (!c->has_server || a->start_us - c->call.end_us < longest_backoff_us(c) + TURNAROUND_US);
+}
+
+static void note_habits(struct habits *p, const struct open_call *c, const struct call_attempt *a) {
   if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || c->last.kind != ATTEMPT_COMMIT || attempt_has_failed(&c->last))
     return;
   int64_t pause_us = a->start_us - c->call.end_us;
   p->shortest_pause_us = p->samples ? BSON_MIN(p->shortest_pause_us, pause_us) : pause_us;
   p->samples += p->samples < PACE_SAMPLES;
+  p->keeps_sessions |= (a->flags & ATTEMPT_RESUMES) != 0;
+  p->repeats |= repeats_promptly(c, a);
 }
 
 // Returns true if the transaction comes too late for a retry. A busy client can be late too, so a delay of less than a second
 // counts only if the application always pauses that long, and has never retried sooner.
-static bool follows_pause(struct pace *p, const struct open_call *c, const struct call_attempt *a) {
-  int64_t pause_us = a->start_us - c->call.end_us, usual_us = p->shortest_pause_us * 9 / 10, backoff_us = BACKOFF_US;
-  for (uint32_t i = 0; i < c->call.attempts && backoff_us < MAX_BACKOFF_US; i++) backoff_us += backoff_us / 2;
+static bool follows_pause(struct habits *p, const struct open_call *c, const struct call_attempt *a) {
+  int64_t pause_us = a->start_us - c->call.end_us, usual_us = p->shortest_pause_us * 9 / 10;
+  int64_t backoff_us = longest_backoff_us(c);
   bool has_pace = p->samples == PACE_SAMPLES && usual_us > backoff_us + TURNAROUND_US;
   p->retries |= has_pace && pause_us < usual_us;
   return c->has_server && (pause_us > backoff_us + AT_ONCE_US || (has_pace && !p->retries));
 }
 
+// Drivers pool their sessions, but a session object remembers only its own replies, and sends the latest time as
+// afterClusterTime. A transaction without it is therefore a new call. The exception is a retry without causal consistency or
+// with a new object, which can be recognized only if the application's other transactions do not look like it.
+static bool begins_other_call(const struct habits *p, const struct open_call *c, const struct call_attempt *a) {
+  return c->has_cluster_time && !(a->flags & ATTEMPT_RESUMES) && (p->repeats || !repeats_promptly(c, a));
+}
+
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
 // if the daemon was lost, the Node.js driver can omit the label, so only a prompt transaction is certain to be a retry.
-static bool retries_transaction(struct pace *p, struct open_call *c, const struct call_attempt *a) {
+static bool retries_transaction(struct habits *p, struct open_call *c, const struct call_attempt *a) {
   if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
   // If the run has begun during the transaction, its first command is unknown.
   if (is_next && !repeats_command(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
-  if (is_next && follows_pause(p, c, a)) return false;
+  if (is_next && a->flags & ATTEMPT_RESUMES && p->samples && !p->keeps_sessions) return true;
+  if (is_next && (begins_other_call(p, c, a) || follows_pause(p, c, a))) return false;
   c->has_unknown_end = !is_next || (c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US);
   return !c->has_unknown_end;
 }
@@ -344,14 +370,14 @@ void call_joiner_add(struct call_joiner *j, const struct call_attempt *attempt) 
   s->has_stream = a.session && a.flags & ATTEMPT_OF_STREAM;
   if (a.kind == ATTEMPT_WRITE) j->lacks_deadline[a.application] = !a.max_time_ms;
   bool may_continue = a.session && s->has_call, has_number = may_continue && has_same_number(c, &a);
-  struct pace *pace = &j->paces[a.application];
-  if (may_continue) note_pause(pace, c, &a);
+  struct habits *habits = &j->habits[a.application];
+  if (may_continue) note_habits(habits, c, &a);
   if (a.flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
     close_session_call(j, s, true);
     add_stream_attempt(j, &a);
   } else if (has_number && a.flags & ATTEMPT_IN_TRANSACTION) {
     continue_transaction(c, &a);
-  } else if (has_number || (may_continue && (retries_read(j, c, &a) || retries_transaction(pace, c, &a)))) {
+  } else if (has_number || (may_continue && (retries_read(j, c, &a) || retries_transaction(habits, c, &a)))) {
     add_attempt(c, &a);
   } else {
     close_session_call(j, s, true);

@@ -9,8 +9,7 @@
 
 enum {
   CLOCK_ERROR_MS = 20,    // between the times of two daemons' records
-  PROBE_MS = 1000,        // from a change to the probe that shows it
-  NEW_OBSERVER_MS = 5000, // the same if this command must first find another router
+  NEW_OBSERVER_MS = 5000, // replaces PROBE_MS if this command must first find another router
   FAILED_WORK_MS = 1000,  // A command that fails sooner was only rejected.
 };
 

@@ -232,8 +232,11 @@ struct table table_of(struct arena *a, const bson_t *report) {
     add_lines(a, &t, (struct table_line){.part = doc_copy(a, &outside)}, n ? "outside the faults" : "without a fault",
               doc_has(&outside, "gaps"));
   if (n) add_lines(a, &t, (struct table_line){.part = report, .is_total = true}, "whole run", n_gaps);
-  t.legend = arena_printf(a, "\"silent\" is the longest time without a completed read, write or change event.%s%s",
-                          t.has_before ? " \"before\" is the longest call in the earlier report." : "",
-                          n_gaps ? " A figure with + is a lower bound, because evidence is missing." : "");
+  t.legend =
+      arena_printf(a,
+                   "\"silent\" is the longest time without a completed read, write or change event. "
+                   "Calls that the driver never sent, as after a timeout of its connection pool, are not counted.%s%s",
+                   t.has_before ? " \"before\" is the longest call in the earlier report." : "",
+                   n_gaps ? " A figure with + is a lower bound, because evidence is missing." : "");
   return t;
 }

@@ -32,11 +32,12 @@ const count = (names, name) => names.filter(one => one === name).length;
 const attemptsOf = sent => sent.includes('start') ? count(sent, 'start') + Math.max(count(sent, 'commitTransaction') - 1, 0) : sent.length;
 
 async function repeat(state, calls) {
-  for (let i = 0; !fs.existsSync('ending'); i++, await sleep(PAUSE_MS)) {
-    const [kind, call] = calls[i % calls.length], start = Date.now();
+  for (let i = 0; !fs.existsSync('ending'); i++) {
+    const [kind, call, pauseMs = PAUSE_MS] = calls[i % calls.length], start = Date.now();
     state.sent = [];
     const error = await call(state).then(() => undefined, failure => failure.code === 11000 ? 'own' : failure.codeName ?? failure.name);
     log.push({ app: state.app, kind, start, end: Date.now(), clock: beat(), error, attempts: attemptsOf(state.sent), ms: state.sent.length && state.endedAt - state.sentAt });
+    await sleep(pauseMs);
   }
 }
 
@@ -69,7 +70,7 @@ async function follow({ app, client }, writersEnd) {
 
 const insert = ['writes', ({ orders }) => orders.insertOne({})], find = ['reads', ({ orders }) => orders.findOne({ _id: 1 })];
 const transaction = ['writes', ({ client, orders }) => client.withSession(session => session.withTransaction(async () => {
-  await orders.findOne({ _id: 1 }, { session });
+  await orders.findOne({ _id: 1, n: { $ne: -Date.now() } }, { session }); // A retry has other arguments.
   await orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
 }))];
 const singleTry = ['writes', ({ client, orders }) => client.withSession(async session => {
@@ -77,6 +78,8 @@ const singleTry = ['writes', ({ client, orders }) => client.withSession(async se
   await orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
   await session.commitTransaction();
 })];
+// The next call takes the pooled session at once, as another worker of a busy service would.
+const hastyTry = [...singleTry, 0];
 const applications = [
   ['default', {}, [insert, find]],
   ['socketTimeoutMS', { socketTimeoutMS: 1500 }, [insert, find, find]],
@@ -87,7 +90,7 @@ const applications = [
   ['maxTimeMS-socketTimeoutMS', { socketTimeoutMS: 1500 }, [['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1500 })]]],
   ['retryWrites', { retryWrites: false }, [insert]],
   ['withTransaction', {}, [transaction]],
-  ['givesUp', {}, [singleTry]],
+  ['givesUp', {}, [hastyTry, singleTry]],
   ['duplicate', {}, [['writes', ({ orders }) => orders.insertOne({ _id: 1 })]]],
 ].map(([name, options, calls]) => [connect(name, options), calls]);
 const stream = connect('stream');

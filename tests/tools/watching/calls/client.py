@@ -118,7 +118,7 @@ class Stream(Application):
 
 def transact(x):
     def body(session):
-        x.orders.find_one({"_id": 1}, session=session)
+        x.orders.find_one({"_id": 1, "n": {"$ne": -now()}}, session=session)  # A retry has other arguments.
         x.orders.update_one({"_id": 1}, {"$inc": {"n": 1}}, session=session)
 
     with x.client.start_session() as session:

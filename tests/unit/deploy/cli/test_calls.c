@@ -9,7 +9,7 @@
 
 enum { END_MS = 200000, NUMBERED = ATTEMPT_HAS_NUMBER, STATEMENT = NUMBERED | ATTEMPT_IN_TRANSACTION };
 enum { FIRST = STATEMENT | ATTEMPT_STARTS_TRANSACTION, STREAM = ATTEMPT_OF_STREAM, RESUME = STREAM | ATTEMPT_RESUMES };
-enum { DEADLINE = ATTEMPT_HAS_DEADLINE };
+enum { DEADLINE = ATTEMPT_HAS_DEADLINE, CAUSAL = FIRST | ATTEMPT_RESUMES };
 
 static struct call_tally *tally;
 static struct call_joiner *joiner;
@@ -131,14 +131,14 @@ static void test_a_go_query_does_not_show_its_deadline(void **state) {
 static void test_a_transaction_is_one_call_with_its_retries(void **state) {
   const struct call_attempt first = AT(0, 10, READ, FIRST), abort = AT(1010, 1020, ABORT, STATEMENT, .code = 251);
   const struct call_attempt transient = AT(10, 1000, WRITE, STATEMENT | ATTEMPT_TRANSIENT, STEP_DOWN);
-  const struct call_attempt again = AT(5000, 5010, READ, FIRST, .txn_number = 1);
+  const struct call_attempt again = AT(5000, 5010, READ, CAUSAL, .txn_number = 1);
   const struct call_attempt commit = AT(5990, 6000, COMMIT, STATEMENT, .txn_number = 1);
   EXPECT("calls=1,ms=1000", again, commit);
   EXPECT("calls=1,retried=1,ms=6000", first, transient, AT(1010, 4990, ABORT, STATEMENT, .code = 251), again, commit);
   EXPECT("calls=1,retried=1,ms=6000", first, transient, again, commit); // The driver has looked for a server.
   EXPECT("calls=1,retried=1,ms=6000", first, AT(10, 1000, WRITE, STATEMENT | ATTEMPT_LEFT), again, commit);
   EXPECT("calls=2,failed=1,ms=1020", first, transient, abort,
-         AT(5000, 5010, READ, FIRST, .txn_number = 1, .subject = 2), commit);
+         AT(5000, 5010, READ, CAUSAL, .txn_number = 1, .subject = 2), commit);
   EXPECT("calls=2,failed=1,ms=1020", first, AT(10, 1000, WRITE, STATEMENT, .code = ERR_MaxTimeMSExpired), abort, again,
          commit);
   EXPECT("calls=2,own=1,ms=1020", first, AT(10, 20, WRITE, STATEMENT | ATTEMPT_OWN_ERROR, .code = ERR_DuplicateKey),
@@ -151,14 +151,14 @@ static void test_a_transaction_is_one_call_with_its_retries(void **state) {
          commit);
 }
 
-// Runs transactions of 10 ms that each follow the previous one after a pause. A negative pause follows a failure.
+// Runs transactions of 10 ms in one session object, which each follow the previous one after a pause. A negative pause follows a failure.
 static const char *paced(const int64_t *pauses_ms, size_t n) {
   begin();
   for (int64_t i = 0, ms = 0; i <= (int64_t)n; i++) {
     bool fails = i < (int64_t)n && pauses_ms[i] < 0;
     struct call_attempt commit = AT(ms + 5, ms + 10, COMMIT, STATEMENT | (fails ? ATTEMPT_TRANSIENT : 0),
                                     .txn_number = i, .code = fails ? ERR_NoSuchTransaction : 0);
-    call_joiner_add(joiner, (struct call_attempt[]){AT(ms, ms + 5, WRITE, FIRST, .txn_number = i)});
+    call_joiner_add(joiner, (struct call_attempt[]){AT(ms, ms + 5, WRITE, CAUSAL, .txn_number = i)});
     call_joiner_add(joiner, &commit);
     if (i < (int64_t)n) ms += 10 + llabs(pauses_ms[i]);
   }
@@ -179,10 +179,31 @@ static void test_a_transaction_after_a_pause_is_no_retry(void **state) {
   EXPECT_PACED("calls=5,retried=2,ms=60", 30, 25, 40, -5, 30, -40);
 }
 
+// A transaction with `earlier` arguments commits. The next one fails at 30 ms, and the last one begins with `flags` at `ms`.
+static const char *pooled(uint64_t earlier, int flags, int64_t ms, uint64_t arguments) {
+  return joined(LIST(AT(0, 5, WRITE, FIRST, .subject = earlier << 32), AT(5, 10, COMMIT, STATEMENT),
+                     AT(20, 30, WRITE, FIRST | ATTEMPT_TRANSIENT, .code = ERR_LockTimeout, .txn_number = 1),
+                     AT(ms, ms + 5, WRITE, flags, .txn_number = 2, .subject = arguments << 32),
+                     AT(ms + 5, ms + 10, COMMIT, STATEMENT, .txn_number = 2)));
+}
+
+static void test_a_transaction_in_a_new_session_object_is_no_retry(void **state) {
+  assert_string_equal(pooled(1, FIRST, 31, 2), "calls=3,failed=1,ms=10");
+  assert_string_equal(pooled(1, FIRST, 80, 0), "calls=3,failed=1,ms=10");
+  assert_string_equal(pooled(0, FIRST, 31, 0), "calls=3,failed=1,ms=10");
+  // Nothing but a retry explains this one, which lacks causal consistency.
+  assert_string_equal(pooled(1, FIRST, 31, 0), "calls=2,retried=1,ms=21");
+  // The same object retries, although late and with other arguments.
+  assert_string_equal(pooled(1, CAUSAL, 3000, 2), "calls=2,retried=1,ms=2990");
+  // Without a reply, the object has no time that it could send.
+  EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_DROPPED),
+         AT(20, 30, WRITE, FIRST, .txn_number = 1, .subject = 1UL << 32));
+}
+
 static void test_a_commit_is_retried_with_its_number(void **state) {
   const struct call_attempt first = AT(0, 10, WRITE, FIRST);
   const struct call_attempt lost = AT(10, 1000, COMMIT, STATEMENT | ATTEMPT_DROPPED | ATTEMPT_IN_DOUBT);
-  const struct call_attempt next = AT(3000, 3010, WRITE, FIRST, .txn_number = 1);
+  const struct call_attempt next = AT(3000, 3010, WRITE, CAUSAL, .txn_number = 1);
   const struct call_attempt commit = AT(3010, 3020, COMMIT, STATEMENT, .txn_number = 1);
   const struct call_attempt undone =
       AT(2000, 2010, COMMIT, STATEMENT | ATTEMPT_TRANSIENT, .code = ERR_NoSuchTransaction);
@@ -292,8 +313,9 @@ static void test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on(void **
                             statement = AT(0, 1000, READ, FIRST | ATTEMPT_LOST);
   EXPECT("calls=2,failed=1,ms=1000", stuck, AT(2000, 2001, WRITE, 0));
   const struct call_attempt abort = AT(1000, 1010, ABORT, STATEMENT);
-  EXPECT("calls=1,retried=1,ms=1030", statement, abort, AT(1020, 1030, READ, FIRST, .txn_number = 1));
-  EXPECT("calls=2,ms=1010", statement, abort, AT(1200, 1210, READ, FIRST, .txn_number = 1));
+  EXPECT("calls=1,retried=1,ms=1030", statement, abort, AT(1020, 1030, READ, CAUSAL, .txn_number = 1));
+  EXPECT("calls=2,ms=1010", statement, abort, AT(1200, 1210, READ, CAUSAL, .txn_number = 1));
+  EXPECT("calls=2,failed=1,ms=1010", statement, abort, AT(1200, 1210, READ, FIRST, .txn_number = 1));
   assert_string_equal(after_loss(NUMBERED, true, soon), "calls=2,failed=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, late), "calls=2,unfinished=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, AT(2000, 2001, READ, 0, .session = 2)), "calls=2,unfinished=1,ms=900");
@@ -436,6 +458,7 @@ int main(void) {
       cmocka_unit_test(test_a_go_query_does_not_show_its_deadline),
       cmocka_unit_test(test_a_transaction_is_one_call_with_its_retries),
       cmocka_unit_test(test_a_transaction_after_a_pause_is_no_retry),
+      cmocka_unit_test(test_a_transaction_in_a_new_session_object_is_no_retry),
       cmocka_unit_test(test_a_commit_is_retried_with_its_number),
       cmocka_unit_test(test_a_stream_resumes_in_any_session),
       cmocka_unit_test(test_calls_without_a_known_end),
