@@ -139,7 +139,8 @@ static int64_t take_reply(struct arena *a, struct source *s, const bson_t *reply
   for (struct array_reader r = array_at(reply, "applications");
        s->n_applications < ATTEMPT_FURTHER_APPLICATIONS && array_next_str(&r, &name);)
     s->applications[s->n_applications++] = call_tally_application(s->calls->tally, name);
-  struct attempt_batch batch = {.now_us = remote_us + s->offset_us, .has_more = doc_has(reply, "more")};
+  struct attempt_batch batch = {
+      .now_us = remote_us + s->offset_us, .has_more = doc_has(reply, "more"), .is_cut = doc_has(reply, "cut")};
   batch.ended = read_attempts(a, s, reply, "ended", &batch.n_ended);
   batch.running = read_attempts(a, s, reply, "running", &batch.n_running);
   if (!attempt_order_add(s->calls->order, s->attempts, &batch))

@@ -17,7 +17,8 @@ enum {
 struct attempt_source {
   struct call_attempt *running; // as of the last reply
   size_t n_running, capacity;
-  int64_t replies_us[SETTLING_REPLIES]; // the latest ones, oldest first
+  int64_t replies_us[SETTLING_REPLIES]; // the latest ones without a cut, oldest first
+  int64_t listed_us;                    // the time of `running`
   struct attempt_source *next;
 };
 
@@ -145,13 +146,14 @@ bool attempt_order_add(struct attempt_order *o, struct attempt_source *s, const 
   s->n_running = 0;
   for (size_t i = 0; i < batch->n_running; i++) {
     const struct call_attempt *a = &batch->running[i];
-    if (position_us(a) < o->overtaken_us && a->start_us >= s->replies_us[SETTLING_REPLIES - 1]) {
+    if (position_us(a) < o->overtaken_us && a->start_us >= s->listed_us) {
       (void)map_put(o->given_up, &a->id, sizeof a->id, o);
       is_complete = false;
     }
     ARRAY_PUSH(s->running, s->n_running, s->capacity, *a);
   }
-  if (batch->now_us - s->replies_us[SETTLING_REPLIES - 1] < SETTLING_US) return is_complete;
+  s->listed_us = batch->now_us;
+  if (batch->is_cut || batch->now_us - s->replies_us[SETTLING_REPLIES - 1] < SETTLING_US) return is_complete;
   memmove(s->replies_us, s->replies_us + 1, sizeof s->replies_us - sizeof *s->replies_us);
   s->replies_us[SETTLING_REPLIES - 1] = batch->now_us;
   int64_t reported_us = INT64_MAX;

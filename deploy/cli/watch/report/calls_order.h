@@ -1,8 +1,8 @@
 // Merges the attempts of all daemons into the order in which each session has sent them. No function yields.
 //
 // An attempt waits here until every daemon has reported that time, and until the earlier attempts of its session have ended.
-// A daemon that was paused therefore still delivers its attempts ahead of their retries. The memory for that is limited
-// to 16 MB, so the wait for a silent daemon ends after 131,072 later attempts or more.
+// A daemon that was paused or cut therefore still delivers its attempts ahead of their retries. The memory for that is
+// limited to 16 MB, so the wait for a silent daemon ends after 131,072 later attempts or more.
 #ifndef SHARDLET_CLI_WATCH_REPORT_CALLS_ORDER_H
 #define SHARDLET_CLI_WATCH_REPORT_CALLS_ORDER_H
 
@@ -14,6 +14,7 @@ struct attempt_batch {
   size_t n_ended, n_running;
   int64_t now_us;
   bool has_more; // further attempts have ended, and the running ones are unknown
+  bool is_cut;   // requests may be waiting unread, and they will be reported with the times of their arrival
 };
 
 struct attempt_order *attempt_order_new(struct arena *a, struct call_joiner *j); // It is freed with the arena.
