@@ -254,7 +254,7 @@ static bool begins_other_call(const struct habits *p, const struct open_call *c,
 }
 
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
-// if the daemon was lost, the Node.js driver can omit the label, so only a prompt transaction is certain to be a retry.
+// if the daemon has closed the connection, the Node.js driver can omit the label and still use the session again.
 static bool retries_transaction(struct habits *p, struct open_call *c, const struct call_attempt *a) {
   if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
@@ -262,7 +262,9 @@ static bool retries_transaction(struct habits *p, struct open_call *c, const str
   if (is_next && !repeats_command(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
   if (is_next && a->flags & ATTEMPT_RESUMES && p->samples && !p->keeps_sessions) return true;
   if (is_next && (begins_other_call(p, c, a) || follows_pause(p, c, a))) return false;
-  c->has_unknown_end = !is_next || (c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US);
+  bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
+  bool differs = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time && a->subject != c->first.subject;
+  c->has_unknown_end = !is_next || is_late || differs;
   return !c->has_unknown_end;
 }
 

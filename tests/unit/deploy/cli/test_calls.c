@@ -196,8 +196,11 @@ static void test_a_transaction_in_a_new_session_object_is_no_retry(void **state)
   // The same object retries, although late and with other arguments.
   assert_string_equal(pooled(1, CAUSAL, 3000, 2), "calls=2,retried=1,ms=2990");
   // Without a reply, the object has no time that it could send.
-  EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_DROPPED),
-         AT(20, 30, WRITE, FIRST, .txn_number = 1, .subject = 1UL << 32));
+  const struct call_attempt dropped = AT(0, 10, WRITE, FIRST | ATTEMPT_DROPPED);
+  const struct call_attempt other = AT(20, 30, WRITE, FIRST, .txn_number = 1, .subject = 1UL << 32);
+  EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_LEFT), other);
+  EXPECT("calls=1,retried=1,ms=30", dropped, AT(20, 30, WRITE, FIRST, .txn_number = 1));
+  EXPECT("calls=2,ms=10", dropped, other);
 }
 
 static void test_a_commit_is_retried_with_its_number(void **state) {
@@ -271,6 +274,16 @@ static void test_a_paused_router_reports_an_attempt_after_its_retry(void **state
   idle(0, 20000, 20100);
   assert_true(reply(0, 20100, LIST(AT(1100, 2600, WRITE, NUMBERED | ATTEMPT_LEFT)), NULL, 0));
   assert_string_equal(total_counts(), "calls=2,retried=1,ms=1510");
+}
+
+static void test_a_cut_router_reports_an_attempt_after_its_retry(void **state) {
+  begin();
+  for (int64_t ms = 100; ms < 3000; ms += 100)
+    for (size_t i = 0; i < ROWS(routers); i++)
+      assert_true(attempt_order_add(order, routers[i], &(struct attempt_batch){.now_us = ms * 1000, .is_cut = true}));
+  assert_true(reply(1, 3000, LIST(AT(1600, 2990, READ, 0)), NULL, 0));
+  assert_true(reply(0, 3010, LIST(AT(100, 1600, READ, ATTEMPT_LEFT)), NULL, 0));
+  assert_string_equal(total_counts(), "calls=1,retried=1,ms=2890");
 }
 
 static void test_a_running_attempt_holds_back_its_session(void **state) {
@@ -464,6 +477,7 @@ int main(void) {
       cmocka_unit_test(test_calls_without_a_known_end),
       cmocka_unit_test(test_a_write_that_begins_after_the_script_is_not_in_doubt),
       cmocka_unit_test(test_a_paused_router_reports_an_attempt_after_its_retry),
+      cmocka_unit_test(test_a_cut_router_reports_an_attempt_after_its_retry),
       cmocka_unit_test(test_a_running_attempt_holds_back_its_session),
       cmocka_unit_test(test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on),
       cmocka_unit_test(test_a_brief_call_fails_if_its_daemon_has_withheld_the_reply),
