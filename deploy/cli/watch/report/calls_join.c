@@ -46,7 +46,8 @@ struct habits {
   int samples;         // the number of such pauses, up to PACE_SAMPLES
   bool retries;        // a transaction has followed a failed one sooner than that
   bool keeps_sessions; // one has had afterClusterTime
-  bool repeats;        // one has followed promptly with an identical first command
+  bool repeats;        // one has had an identical first command
+  bool repeats_promptly;
 };
 
 struct call_joiner {
@@ -102,10 +103,12 @@ static bool starts_server_search(int32_t code) {
 
 // --- calls ---
 
+// A transaction counts as a write even if it ends before its first one. Otherwise its application would seem to have stopped reading.
 static enum call_kind kind_of(const struct call_attempt *a) {
+  if (a->flags & ATTEMPT_IN_TRANSACTION) return CALL_WRITES;
   if (a->flags & ATTEMPT_OF_STREAM) return CALL_EVENTS;
   if (a->kind == ATTEMPT_READ || a->kind == ATTEMPT_GET_MORE) return CALL_READS;
-  return a->kind == ATTEMPT_WRITE || a->kind == ATTEMPT_COMMIT ? CALL_WRITES : CALL_ANY;
+  return a->kind == ATTEMPT_WRITE ? CALL_WRITES : CALL_ANY;
 }
 
 static void extend(struct open_call *c, const struct call_attempt *a) {
@@ -175,8 +178,7 @@ static bool has_same_number(const struct open_call *c, const struct call_attempt
 
 // A call with a later deadline is another call.
 static bool repeats_command(const struct open_call *c, const struct call_attempt *a) {
-  uint64_t compared = a->flags & ATTEMPT_IN_TRANSACTION ? UINT32_MAX : UINT64_MAX;
-  return !((a->subject ^ c->first.subject) & compared) && a->start_us - c->call.end_us < RETRY_US &&
+  return a->subject == c->first.subject && a->start_us - c->call.end_us < RETRY_US &&
          a->max_time_ms <= c->first.max_time_ms;
 }
 
@@ -206,19 +208,23 @@ static bool retries_read(const struct call_joiner *j, const struct open_call *c,
          (c->call.attempts == 1 || retries_again(j, c, a));
 }
 
-// A driver adds the label to a network error itself, unless it has met that error in a commit. If only the abort has arrived, the
-// transaction's error is unknown.
+// A driver adds the label to a network error itself, unless it has met that error in a commit. That includes a timeout, because
+// PyMongo gives each statement a deadline of its own. If only the abort has arrived, the transaction's error is unknown.
 static bool has_transient_error(const struct open_call *c) {
   const struct call_attempt *last = &c->last;
   if (!(last->flags & ATTEMPT_IN_TRANSACTION) || last->kind == ATTEMPT_ABORT) return false;
   return last->flags & ATTEMPT_TRANSIENT ||
-         (last->kind != ATTEMPT_COMMIT && met_network_error(last) && (c->is_aborted || !is_barely_seen(last)));
+         (last->kind != ATTEMPT_COMMIT && last->flags & NETWORK_ERROR && (c->is_aborted || !is_barely_seen(last)));
 }
 
 static int64_t longest_backoff_us(const struct open_call *c) {
   int64_t us = BACKOFF_US;
   for (uint32_t i = 0; i < c->call.attempts && us < MAX_BACKOFF_US; i++) us += us / 2;
   return us;
+}
+
+static bool begins_alike(const struct open_call *c, const struct call_attempt *a) {
+  return (uint32_t)a->subject == (uint32_t)c->first.subject && a->start_us - c->call.end_us < RETRY_US;
 }
 
 static bool repeats_promptly(const struct open_call *c, const struct call_attempt *a) {
@@ -233,24 +239,32 @@ static void note_habits(struct habits *p, const struct open_call *c, const struc
   p->shortest_pause_us = p->samples ? BSON_MIN(p->shortest_pause_us, pause_us) : pause_us;
   p->samples += p->samples < PACE_SAMPLES;
   p->keeps_sessions |= (a->flags & ATTEMPT_RESUMES) != 0;
-  p->repeats |= repeats_promptly(c, a);
+  p->repeats |= a->subject == c->first.subject;
+  p->repeats_promptly |= repeats_promptly(c, a);
 }
 
-// Returns true if the transaction comes too late for a retry. A busy client can be late too, so a delay of less than a second
-// counts only if the application always pauses that long, and has never retried sooner.
+// Returns true if the application's new calls have never followed each other as this transaction follows the failed one.
+static bool can_only_be_retry(const struct habits *p, const struct open_call *c, const struct call_attempt *a) {
+  return (p->samples && a->flags & ATTEMPT_RESUMES && !p->keeps_sessions) ||
+         (p->samples == PACE_SAMPLES && a->subject == c->first.subject && !p->repeats);
+}
+
+// Returns true if the transaction comes too late for a retry. A busy client or an application's own backoff can cause a
+// delay too, so one of less than a second counts only if it is the usual pause, and the application has never retried sooner.
 static bool follows_pause(struct habits *p, const struct open_call *c, const struct call_attempt *a) {
   int64_t pause_us = a->start_us - c->call.end_us, usual_us = p->shortest_pause_us * 9 / 10;
   int64_t backoff_us = longest_backoff_us(c);
   bool has_pace = p->samples == PACE_SAMPLES && usual_us > backoff_us + TURNAROUND_US;
   p->retries |= has_pace && pause_us < usual_us;
-  return c->has_server && (pause_us > backoff_us + AT_ONCE_US || (has_pace && !p->retries));
+  bool is_usual = has_pace && !p->retries && pause_us < p->shortest_pause_us * 3 / 2 + TURNAROUND_US;
+  return c->has_server && (pause_us > backoff_us + AT_ONCE_US || is_usual);
 }
 
 // Drivers pool their sessions, but a session object remembers only its own replies, and sends the latest time as
 // afterClusterTime. A transaction without it is therefore a new call. The exception is a retry without causal consistency or
 // with a new object, which can be recognized only if the application's other transactions do not look like it.
 static bool begins_other_call(const struct habits *p, const struct open_call *c, const struct call_attempt *a) {
-  return c->has_cluster_time && !(a->flags & ATTEMPT_RESUMES) && (p->repeats || !repeats_promptly(c, a));
+  return c->has_cluster_time && !(a->flags & ATTEMPT_RESUMES) && (p->repeats_promptly || !repeats_promptly(c, a));
 }
 
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
@@ -259,8 +273,8 @@ static bool retries_transaction(struct habits *p, struct open_call *c, const str
   if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
   // If the run has begun during the transaction, its first command is unknown.
-  if (is_next && !repeats_command(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
-  if (is_next && a->flags & ATTEMPT_RESUMES && p->samples && !p->keeps_sessions) return true;
+  if (is_next && !begins_alike(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
+  if (is_next && can_only_be_retry(p, c, a)) return true;
   if (is_next && (begins_other_call(p, c, a) || follows_pause(p, c, a))) return false;
   bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
   bool differs = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time && a->subject != c->first.subject;
@@ -274,7 +288,6 @@ static void continue_transaction(struct open_call *c, const struct call_attempt 
        is_doomed = attempt_has_failed(&c->last) && c->last.kind != ATTEMPT_COMMIT;
   c->call.attempts += is_commit && c->last.kind == ATTEMPT_COMMIT;
   c->is_aborted |= a->kind == ATTEMPT_ABORT;
-  if (a->kind == ATTEMPT_WRITE) c->call.kind = CALL_WRITES;
   extend(c, a);
   if (a->kind == ATTEMPT_ABORT) return;
   if (is_commit && a->code && !(a->flags & ATTEMPT_IN_DOUBT)) c->call.in_doubt = false;

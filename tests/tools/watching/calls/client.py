@@ -138,6 +138,7 @@ applications = [
     Application("maxTimeMS-socketTimeoutMS", [("reads", lambda x: x.orders.find_one({"_id": 1}, max_time_ms=1500))], socketTimeoutMS=1500),
     Application("retryWrites", [insert], retryWrites=False),
     Application("withTransaction", [("writes", transact)]),
+    Application("withTransaction-timeoutMS", [("writes", transact)], timeoutMS=1500),
 ]
 follower = threading.Thread(target=Stream("stream").run)
 with pymongo.MongoClient(sys.argv[1]) as setup:

@@ -175,6 +175,7 @@ static void test_a_transaction_after_a_pause_is_no_retry(void **state) {
   EXPECT_PACED("calls=5,failed=1,ms=10", 30, 25, 40, -25);
   EXPECT_PACED("calls=4,retried=1,ms=25", 30, 25, 40, -5);
   EXPECT_PACED("calls=4,retried=1,ms=45", 30, 1, 40, -25);
+  EXPECT_PACED("calls=4,retried=1,ms=220", 30, 25, 40, -200); // It has a backoff of its own.
   // The application has shown that it retries, so it is merely late the second time.
   EXPECT_PACED("calls=5,retried=2,ms=60", 30, 25, 40, -5, 30, -40);
 }
@@ -201,6 +202,33 @@ static void test_a_transaction_in_a_new_session_object_is_no_retry(void **state)
   EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_LEFT), other);
   EXPECT("calls=1,retried=1,ms=30", dropped, AT(20, 30, WRITE, FIRST, .txn_number = 1));
   EXPECT("calls=2,ms=10", dropped, other);
+}
+
+static void test_arguments_that_only_a_retry_repeats_show_it(void **state) {
+  begin();
+  for (int64_t i = 0; i < 6; i++) {
+    int64_t ms = i * 2000;
+    struct call_attempt first =
+        AT(ms, ms + 5, WRITE, FIRST, .txn_number = i, .subject = (uint64_t)BSON_MIN(i, 4) << 32);
+    struct call_attempt commit = AT(ms + 5, ms + 10, COMMIT, STATEMENT | (i == 4 ? ATTEMPT_TRANSIENT : 0),
+                                    .txn_number = i, .code = i == 4 ? ERR_NoSuchTransaction : 0);
+    call_joiner_add(joiner, &first);
+    call_joiner_add(joiner, &commit);
+  }
+  assert_string_equal(counts((struct call_figures[]){measure(END_MS, NULL, 0).total}), "calls=5,retried=1,ms=2010");
+}
+
+static void test_a_transaction_is_retried_after_the_deadline_of_a_statement(void **state) {
+  EXPECT("calls=1,retried=1,ms=1620", AT(0, 1500, WRITE, FIRST | ATTEMPT_LEFT | DEADLINE, .max_time_ms = 1490),
+         AT(1600, 1610, WRITE, FIRST, .txn_number = 1, .max_time_ms = 1499),
+         AT(1610, 1620, COMMIT, STATEMENT, .txn_number = 1));
+}
+
+static void test_a_transaction_that_ends_after_a_read_is_a_write(void **state) {
+  begin();
+  call_joiner_add(joiner, (struct call_attempt[]){AT(0, 10, READ, FIRST | ATTEMPT_TRANSIENT, STEP_DOWN)});
+  const int64_t *silent_ms = measure(END_MS, NULL, 0).total.applications->silent_ms;
+  assert_true(silent_ms[CALL_READS] == -1 && silent_ms[CALL_WRITES] > 0);
 }
 
 static void test_a_commit_is_retried_with_its_number(void **state) {
@@ -472,6 +500,9 @@ int main(void) {
       cmocka_unit_test(test_a_transaction_is_one_call_with_its_retries),
       cmocka_unit_test(test_a_transaction_after_a_pause_is_no_retry),
       cmocka_unit_test(test_a_transaction_in_a_new_session_object_is_no_retry),
+      cmocka_unit_test(test_arguments_that_only_a_retry_repeats_show_it),
+      cmocka_unit_test(test_a_transaction_is_retried_after_the_deadline_of_a_statement),
+      cmocka_unit_test(test_a_transaction_that_ends_after_a_read_is_a_write),
       cmocka_unit_test(test_a_commit_is_retried_with_its_number),
       cmocka_unit_test(test_a_stream_resumes_in_any_session),
       cmocka_unit_test(test_calls_without_a_known_end),
