@@ -39,7 +39,7 @@ export function cmockaJob(build, file) {
   return { file, build, command: [program], targets: file.startsWith('tests/unit/') ? [program] : ['all', program] };
 }
 
-const NODE = [process.execPath, `--require=${import.meta.dirname}/driver-cache.cjs`];
+const NODE = [process.execPath, `--require=${import.meta.dirname}/driver-cache.cjs`, `--require=${import.meta.dirname}/driver-hang.cjs`];
 // Linux can share the processors between sessions first, and each job has its own, so `nice` alone may have no effect.
 const IN_SPARE_TIME = ['sh', '-c', 'echo 19 >/proc/self/autogroup; exec nice -n 19 "$@"', 'sh'];
 

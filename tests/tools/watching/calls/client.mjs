@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
+import '../../../support/runner/driver-hang.cjs';
 
 const PAUSE_MS = 150, BEAT_MS = 20, log = [], clients = [];
 
