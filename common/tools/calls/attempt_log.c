@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
+#include "common/base/arena_map.h"
 #include "common/base/clock.h"
-#include "common/base/map.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/trace_notices.h"
 #include "common/net/server/client_cuts.h"
@@ -102,25 +102,55 @@ static void correct_last_attempt(uint64_t connection) {
   current->ring[current->next++ % CAPACITY] = a;
 }
 
-// Returns true if the applications have been active, but no request other than a cursor's wait for data is withheld yet.
-static bool expects_request(struct loop *l) {
-  int64_t now_us = clock_mono_us();
-  struct call_attempt a;
-  if (!current || !current->next || now_us - current->ring[(current->next - 1) % CAPACITY].end_us > ACTIVE_US)
-    return false;
-  for (const struct trace *t = traces_running(l); t; t = t->notices.next)
-    if (!t->is_job && describe(t, NULL, 0, now_us, &a) && a.flags & ATTEMPT_DROPPED && !(a.flags & ATTEMPT_AWAITS))
-      return false;
-  return true;
+static const struct call_attempt *attempt_at(int64_t number) {
+  return &current->ring[number % CAPACITY];
 }
 
-// A busy client may not have read its replies yet. If the connections closed now, it would send its next requests before it
-// notices that, and they would fail unseen.
+static bool leaves_transaction_open(const struct call_attempt *a, const char *application) {
+  return a->flags & ATTEMPT_IN_TRANSACTION && !a->code && a->kind != ATTEMPT_COMMIT && a->kind != ATTEMPT_ABORT &&
+         (!*application ||
+          (a->application != ATTEMPT_FURTHER_APPLICATIONS && !strcmp(current->names[a->application], application)));
+}
+
+// Returns the set of sessions whose latest attempt is a recent statement of an open transaction.
+static struct map *sessions_in_transactions(struct arena *arena, const char *application, int64_t since_us) {
+  struct map *sessions = map_in_arena(arena);
+  int64_t i = current->next;
+  while (i > BSON_MAX(current->next - CAPACITY + 1, 0) && attempt_at(i - 1)->end_us > since_us) i--;
+  for (; i < current->next; i++) {
+    const struct call_attempt *a = attempt_at(i);
+    if (leaves_transaction_open(a, application))
+      (void)map_put(sessions, &a->session, sizeof a->session, sessions);
+    else
+      (void)map_remove(sessions, &a->session, sizeof a->session);
+  }
+  return sessions;
+}
+
+// Returns true unless a request is withheld, other than a cursor's wait for data, and each of the sessions has had one.
+static bool expects_request(struct loop *l, struct map *sessions) {
+  int64_t now_us = clock_mono_us();
+  struct call_attempt a;
+  bool has_one = false;
+  for (const struct trace *t = traces_running(l); t; t = t->notices.next) {
+    if (t->is_job || !describe(t, NULL, 0, now_us, &a) || !(a.flags & ATTEMPT_DROPPED)) continue;
+    has_one |= !(a.flags & ATTEMPT_AWAITS);
+    (void)map_remove(sessions, &a.session, sizeof a.session);
+  }
+  return !has_one || map_count(sessions);
+}
+
+// A busy client may not have read its replies yet, and a transaction may be between two statements. If the connections closed
+// now, their next requests would fail unseen.
 static void await_last_requests(struct operation *op, const char *application) {
-  int64_t until_us = clock_mono_us() + BUSY_CLIENT_MS * 1000L;
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  int64_t now_us = clock_mono_us(), patience_us = BUSY_CLIENT_MS * 1000L;
   client_cuts_withhold(application);
-  while (clock_mono_us() < until_us && expects_request(op->loop))
-    if (!op_sleep(op, 1, NULL)) return;
+  if (current && current->next && now_us - attempt_at(current->next - 1)->end_us < ACTIVE_US) {
+    struct map *sessions = sessions_in_transactions(a, application, now_us - patience_us);
+    while (current && clock_mono_us() < now_us + patience_us && expects_request(op->loop, sessions))
+      if (!op_sleep(op, 1, NULL)) return;
+  }
   (void)op_sleep(op, ARRIVAL_MS, NULL);
 }
 

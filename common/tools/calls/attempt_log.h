@@ -8,8 +8,8 @@
 //
 // Most commands take less time than passes between two fetches, so a crash would hide them. An announced kill
 // (closing_notice.h) therefore waits for the next fetch. The daemon then withholds its replies to applications, and the fetch
-// lists their requests as running. It first waits up to 250 ms for a request, and then 10 ms for the others that are on their
-// way, as does a closing cut.
+// lists their requests as running. It first waits up to 250 ms for a request and for the next statement of each open
+// transaction, and then 10 ms for the requests that are on their way. A closing cut does the same.
 #ifndef SHARDLET_TOOLS_CALLS_ATTEMPT_LOG_H
 #define SHARDLET_TOOLS_CALLS_ATTEMPT_LOG_H
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly, quickOr, quickToo } from '../../support/environment.mjs';
@@ -93,6 +94,38 @@ for (const [fault, options] of [
     t.diagnostic(`${reported.failed} of ${failed} failures were reported`);
   });
 }
+
+test('a transaction that is between two statements at a kill has failed', async t => {
+  const { cluster, watch } = await launch(t, { shards: 1, routers: 2 }), { host } = (await cluster.status()).find(d => d.name === 'mongos-1');
+  // The second application always has calls in flight, so the kill need not wait for one.
+  const [client, busy] = [`mongodb://${host}/?appName=shop&serverSelectionTimeoutMS=3000`, `${cluster.uri}?appName=busy&localThresholdMS=10000`].map(uri => new MongoClient(uri));
+  t.after(() => Promise.all([client.close(), busy.close()]));
+  const orders = client.db('shop').collection('orders'), session = client.startSession();
+  await orders.insertOne({});
+  let running = true;
+  const load = Promise.all(Array.from({ length: 4 }, async () => {
+    while (running) await busy.db('shop').collection('orders').findOne().catch(() => {});
+  }));
+  const script = 'echo begun; until [ -e open ]; do sleep 0.1; done; shardlet kill mongos-1; until [ -e served ]; do sleep 0.1; done; sleep 1.5';
+  const run = start(program, [...watch, '--limit=shop:failed=0', '--', 'sh', '-c', script]);
+  t.after(() => run.child.kill('SIGKILL'));
+  await until(() => run.output.stdout.includes('begun'), 'the script');
+  session.startTransaction();
+  await orders.insertOne({}, { session });
+  write('open', '');
+  await assert.rejects(async () => {
+    for (;; await sleep(40)) await orders.insertOne({}, { session });
+  });
+  // A later success shows that the driver is no longer looking for a server, so no retry is to come.
+  await using other = new MongoClient(cluster.uri, { appName: 'shop' });
+  await sleep(500);
+  await other.db('shop').collection('others').insertOne({});
+  write('served', '');
+  const { code, stdout } = await run.done.finally(() => { running = false; });
+  await load;
+  assert.match(stdout, /kill mongos-1 [^]* shop +\d+\+ +1\+ /);
+  assert.equal(code, 1);
+});
 
 test('limits decide the exit code, and an earlier report is compared', async t => {
   const { cluster, watch } = await launch(t, { shards: 0, members: 1 });
