@@ -344,7 +344,10 @@ static void await_closing(struct connection *c) {
 
 void connection_await_turn(struct connection *c) {
   if (c->is_withheld) await_closing(c);
-  if (outlasts_silence(c)) fiber_join_writers(c->server->loop);
+  while (outlasts_silence(c)) {
+    fiber_join_writers(c->server->loop);
+    if (!c->silenced) return; // A cut may have begun during that yield.
+  }
 }
 
 void connection_postpone_cuts(struct connection *c) {
