@@ -5,6 +5,7 @@
 
 #include "common/base/arena_map.h"
 #include "common/net/loop/trace.h"
+#include "deploy/cli/watch/report/calls_habits.h"
 
 enum {
   MAX_SESSIONS = 1 << 15,
@@ -12,10 +13,6 @@ enum {
   RETRY_US = 120000000,   // the time limit of withTransaction(), which also exceeds that of server selection
   AT_ONCE_US = 1000000,   // the time for a resumption that needs no search for a server
   LATE_TIMER_US = 250000, // a timer of a busy client or daemon can be this late
-  BACKOFF_US = 5000, // withTransaction() multiplies this by 1.5 for each attempt, and waits for a random part of it
-  MAX_BACKOFF_US = 500000,
-  TURNAROUND_US = 10000, // a client needs less to read a reply and to send its next command
-  PACE_SAMPLES = 3,
   NO_REPLY = ATTEMPT_LEFT | ATTEMPT_DROPPED | ATTEMPT_RUNNING | ATTEMPT_LOST,
   NETWORK_ERROR = ATTEMPT_LEFT | ATTEMPT_DROPPED | ATTEMPT_LOST,
 };
@@ -38,16 +35,6 @@ struct session {
   struct open_call open;
   bool has_call, has_stream;
   struct session *prev, *next;
-};
-
-// How an application's next transaction follows a committed one on the same session, where it cannot be a retry.
-struct habits {
-  int64_t shortest_pause_us;
-  int samples;         // the number of such pauses, up to PACE_SAMPLES
-  bool retries;        // a transaction has followed a failed one sooner than that
-  bool keeps_sessions; // one has had afterClusterTime
-  bool repeats;        // one has had an identical first command
-  bool repeats_promptly;
 };
 
 struct call_joiner {
@@ -217,65 +204,32 @@ static bool has_transient_error(const struct open_call *c) {
          (last->kind != ATTEMPT_COMMIT && last->flags & NETWORK_ERROR && (c->is_aborted || !is_barely_seen(last)));
 }
 
-static int64_t longest_backoff_us(const struct open_call *c) {
-  int64_t us = BACKOFF_US;
-  for (uint32_t i = 0; i < c->call.attempts && us < MAX_BACKOFF_US; i++) us += us / 2;
-  return us;
-}
-
 static bool begins_alike(const struct open_call *c, const struct call_attempt *a) {
   return (uint32_t)a->subject == (uint32_t)c->first.subject && a->start_us - c->call.end_us < RETRY_US;
 }
 
-static bool repeats_promptly(const struct open_call *c, const struct call_attempt *a) {
-  return a->subject == c->first.subject &&
-         (!c->has_server || a->start_us - c->call.end_us < longest_backoff_us(c) + TURNAROUND_US);
+static struct succession succession_of(const struct open_call *c, const struct call_attempt *a) {
+  return (struct succession){.pause_us = a->start_us - c->call.end_us,
+                             .attempts = c->call.attempts,
+                             .is_identical = a->subject == c->first.subject,
+                             .is_causal = (a->flags & ATTEMPT_RESUMES) != 0,
+                             .has_cluster_time = c->has_cluster_time,
+                             .has_server = c->has_server};
 }
 
-static void note_habits(struct habits *p, const struct open_call *c, const struct call_attempt *a) {
-  if (!(a->flags & ATTEMPT_STARTS_TRANSACTION) || c->last.kind != ATTEMPT_COMMIT || attempt_has_failed(&c->last))
-    return;
-  int64_t pause_us = a->start_us - c->call.end_us;
-  p->shortest_pause_us = p->samples ? BSON_MIN(p->shortest_pause_us, pause_us) : pause_us;
-  p->samples += p->samples < PACE_SAMPLES;
-  p->keeps_sessions |= (a->flags & ATTEMPT_RESUMES) != 0;
-  p->repeats |= a->subject == c->first.subject;
-  p->repeats_promptly |= repeats_promptly(c, a);
-}
-
-// Returns true if the application's new calls have never followed each other as this transaction follows the failed one.
-static bool can_only_be_retry(const struct habits *p, const struct open_call *c, const struct call_attempt *a) {
-  return (p->samples && a->flags & ATTEMPT_RESUMES && !p->keeps_sessions) ||
-         (p->samples == PACE_SAMPLES && a->subject == c->first.subject && !p->repeats);
-}
-
-// Returns true if the transaction comes too late for a retry. A busy client or an application's own backoff can cause a
-// delay too, so one of less than a second counts only if it is the usual pause, and the application has never retried sooner.
-static bool follows_pause(struct habits *p, const struct open_call *c, const struct call_attempt *a) {
-  int64_t pause_us = a->start_us - c->call.end_us, usual_us = p->shortest_pause_us * 9 / 10;
-  int64_t backoff_us = longest_backoff_us(c);
-  bool has_pace = p->samples == PACE_SAMPLES && usual_us > backoff_us + TURNAROUND_US;
-  p->retries |= has_pace && pause_us < usual_us;
-  bool is_usual = has_pace && !p->retries && pause_us < p->shortest_pause_us * 3 / 2 + TURNAROUND_US;
-  return c->has_server && (pause_us > backoff_us + AT_ONCE_US || is_usual);
-}
-
-// Drivers pool their sessions, but a session object remembers only its own replies, and sends the latest time as
-// afterClusterTime. A transaction without it is therefore a new call. The exception is a retry without causal consistency or
-// with a new object, which can be recognized only if the application's other transactions do not look like it.
-static bool begins_other_call(const struct habits *p, const struct open_call *c, const struct call_attempt *a) {
-  return c->has_cluster_time && !(a->flags & ATTEMPT_RESUMES) && (p->repeats_promptly || !repeats_promptly(c, a));
+static bool follows_commit(const struct open_call *c, const struct call_attempt *a) {
+  return a->flags & ATTEMPT_STARTS_TRANSACTION && c->last.kind == ATTEMPT_COMMIT && !attempt_has_failed(&c->last);
 }
 
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
 // if the daemon has closed the connection, the Node.js driver can omit the label and still use the session again.
-static bool retries_transaction(struct habits *p, struct open_call *c, const struct call_attempt *a) {
+static bool retries_transaction(struct habits *habits, struct open_call *c, const struct call_attempt *a) {
   if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
   // If the run has begun during the transaction, its first command is unknown.
   if (is_next && !begins_alike(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
-  if (is_next && can_only_be_retry(p, c, a)) return true;
-  if (is_next && (begins_other_call(p, c, a) || follows_pause(p, c, a))) return false;
+  enum successor successor = is_next ? habits_judge(habits, succession_of(c, a)) : SUCCESSOR_UNDECIDED;
+  if (successor != SUCCESSOR_UNDECIDED) return successor == SUCCESSOR_RETRY;
   bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
   bool differs = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time && a->subject != c->first.subject;
   c->has_unknown_end = !is_next || is_late || differs;
@@ -386,7 +340,7 @@ void call_joiner_add(struct call_joiner *j, const struct call_attempt *attempt) 
   if (a.kind == ATTEMPT_WRITE) j->lacks_deadline[a.application] = !a.max_time_ms;
   bool may_continue = a.session && s->has_call, has_number = may_continue && has_same_number(c, &a);
   struct habits *habits = &j->habits[a.application];
-  if (may_continue) note_habits(habits, c, &a);
+  if (may_continue && follows_commit(c, &a)) habits_learn(habits, succession_of(c, &a));
   if (a.flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
     close_session_call(j, s, true);
     add_stream_attempt(j, &a);

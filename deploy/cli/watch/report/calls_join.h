@@ -5,9 +5,8 @@
 //                                   retry. Drivers retry once, unless a deadline such as timeoutMS leaves them time.
 //   A transaction                   is one call with all its statements. The session's next transaction continues the call
 //                                   if the last one ended with TransientTransactionError, and both begin with the same kind of
-//                                   command on the same collection. It does not if it lacks afterClusterTime, because the
-//                                   driver has then lent the session to another call. If the application keeps its sessions,
-//                                   a pause shows the next call, because withTransaction() retries after a short backoff.
+//                                   command on the same collection. It does not if the application's habits show a new call
+//                                   (calls_habits.h).
 //   A change stream                 resumes on the same namespace after a resumable error. Drivers use a new session for that.
 //
 // Each getMore is a call of its own. That of a change stream counts as one call for each event, and as none if it has no event.
