@@ -23,6 +23,10 @@ static void note_in_force(struct repl *r) {
   r->regions.former = string_new("%s", regions_option);
 }
 
+static bool awaits_list(const struct repl *r) {
+  return regions_option && (!r->regions.former || strcmp(r->regions.former, regions_option) != 0);
+}
+
 void region_tags_open(struct repl *r, const bson_t *note) {
   if (!regions_option) return;
   if (note) r->regions.former = string_new("%s", doc_str(note, "list", ""));
@@ -65,7 +69,7 @@ static const bson_t *next_config(struct arena *a, const struct repl *r) {
 
 static void apply_list(struct operation *op, void *repl) {
   struct repl *r = repl;
-  for (const bson_t *config; (config = next_config(op->arena, r)); arena_reset(op->arena)) {
+  for (const bson_t *config; awaits_list(r) && (config = next_config(op->arena, r)); arena_reset(op->arena)) {
     struct error err = {};
     if (repl_is_primary(r) && !repl_reconfig(op, r, config, false, &err) && !error_is_retriable(err.code) &&
         err.code != ERR_ConfigurationInProgress) {
@@ -74,11 +78,14 @@ static void apply_list(struct operation *op, void *repl) {
     }
     if (!op_sleep(op, LOOK_MS, nullptr)) return;
   }
-  note_in_force(r);
 }
 
-void region_tags_follow_config(const struct repl *r) {
+// Every configuration is examined, because the next one can already move a member back to its former region.
+void region_tags_follow_config(struct repl *r) {
   own_region_set(region_in_config(r->config, r->self));
+  if (!r->config || !awaits_list(r)) return;
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  if (!next_config(a, r)) note_in_force(r);
 }
 
 // --- the first election ---
@@ -111,6 +118,5 @@ void region_tags_start(struct repl *r) {
   region_tags_follow_config(r);
   if (!regions_option || !r->config) return;
   if (has_preferred_peer(r)) r->regions.defers_until_ms = loop_now_ms(r->loop) + DEFERRAL_MS;
-  if (!r->regions.former || strcmp(r->regions.former, regions_option) != 0)
-    (void)repl_job(r, "replRegions", apply_list, r);
+  if (awaits_list(r)) (void)repl_job(r, "replRegions", apply_list, r);
 }

@@ -15,8 +15,8 @@
 void region_tags_open(struct repl *r, const bson_t *note);
 // Call it when the member joins its set.
 void region_tags_start(struct repl *r);
-// Updates own_region() from the configuration.
-void region_tags_follow_config(const struct repl *r);
+// Updates own_region() from the configuration, and notes the option's list if it is now in force. Call it for each configuration.
+void region_tags_follow_config(struct repl *r);
 // Returns true while this member leaves the election to the members in the first region.
 bool region_tags_defer_election(struct repl *r);
 

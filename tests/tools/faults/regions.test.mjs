@@ -1,6 +1,7 @@
 // The option --regions, and the faults on a region with and without a launcher.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { quickToo } from '../../support/environment.mjs';
@@ -54,6 +55,30 @@ test('a directory keeps its regions, and the members that a user has moved', asy
   // A move back to the region that an earlier list has dealt must last too.
   await reconfigure(primaries(members)[0].host, config => { config.members[1].tags.region = 'eu'; });
   assert.equal(regionsOf(await up('--members', '4'), 'rs0'), 'home,eu,c,a');
+});
+
+test('a member that has missed a new list does not undo a later move', async t => {
+  const cluster = new Cluster({ waitsForElections: true });
+  t.after(() => cluster.stop());
+  const { members } = await cluster.replicaSet('shardd', 'rs0', ['us', 'eu', 'us'].map(region => ({ tags: { region } }))), late = members[2];
+  const regionsAt = async ({ port }) => (await administer(port, { replSetGetConfig: 1 })).config.members.map(m => m.tags.region).join();
+  const restartWith = async (regions, started) => {
+    await Promise.all(members.map(member => member.stop()));
+    for (const member of members) member.argv = ['--replSet', 'rs0', '--initiate', members.map(m => m.hostPort).join(), '--regions', regions];
+    await Promise.all(started.map(member => member.start()));
+  };
+  await restartWith('us,eu', members);
+  await restartWith('a,b,c', members.slice(0, 2));
+  await until(async () => await regionsAt(members[0]) === 'a,b,c');
+  await untilNoError(async () => reconfigure((await cluster.primary('rs0')).hostPort, config => { config.members[1].tags.region = 'eu'; }).then(() => true));
+
+  // This member applies both configurations at once.
+  await late.start();
+  await until(async () => await regionsAt(late) === 'a,eu,c');
+  await untilNoError(() => administer(late.port, { replSetStepUp: 1 }));
+  await until(async () => await cluster.primary('rs0') === late);
+  await sleep(500); // A primary would apply the list within 100 ms.
+  assert.equal(await regionsAt(late), 'a,eu,c');
 });
 
 test('the faults on a region under a launcher', async t => {
