@@ -9,14 +9,19 @@ import { until } from './wait.mjs';
 export async function openPage(t, port, first = 'roster') {
   const origin = `http://127.0.0.1:${port}`, [, token] = /name="token" content="(\w+)"/.exec(await (await fetch(origin)).text());
   const [stream] = await once(http.get(`${origin}/events?token=${token}`), 'response'), events = [];
+  let received = 0;
   createInterface(stream).on('error', () => {}).on('line', line => {
-    if (line.startsWith('data:')) events.push(JSON.parse(line.slice('data:'.length)));
-    if (events.at(-1)?.type === 'recording_ended') events.length = 1; // Only `hello` still describes the present.
+    if (!line.startsWith('data:')) return;
+    received++;
+    events.push(JSON.parse(line.slice('data:'.length)));
+    if (events.at(-1).type === 'recording_ended') events.length = 1; // Only `hello` still describes the present.
   });
   t.after(() => stream.destroy());
   const act = (action, headers) => fetch(`${origin}/act?token=${token}`, { method: 'POST', headers, body: JSON.stringify(action) });
   /** Waits for an event, beginning with the one that has the index `from`. */
   const event = (type, matches = () => true, from = 0) => until(() => events.slice(from).find(e => e.type === type && matches(e)), `the event ${type} with ${matches}`);
+  // The stream begins with earlier recordings, which would shift the indexes of the events if they ended later.
+  await until(() => received > events[0]?.backlog, 'the end of the earlier events');
   await event(first);
   return {
     events, act, event,
