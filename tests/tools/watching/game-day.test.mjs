@@ -127,6 +127,21 @@ test('a transaction that is between two statements at a kill has failed', async 
   assert.equal(code, 1);
 });
 
+test('the verdict names a full connection pool, whose timeouts no daemon sees', async t => {
+  const { cluster, watch } = await launch(t, { shards: 1, members: 1 });
+  write('pool.mjs', `const options = { appName: 'shop', maxPoolSize: 2, waitQueueTimeoutMS: 200 };
+    await using client = new (await import('mongodb')).MongoClient('${cluster.uri}', options);
+    const orders = client.db('shop').collection('orders');
+    await orders.insertOne({});
+    await client.db('admin').command({ shardletDelay: 'sh1', millis: 400 });
+    let served = 0;
+    await Promise.all(Array.from({ length: 8 }, async () => {
+      while (served < 16) await orders.findOne().then(() => served++, error => console.log(error.name));
+    }));`);
+  const stdout = await expectExit(0, [...watch, '--limit=shop:failed=0', '--', process.execPath, 'pool.mjs']);
+  assert.match(stdout, /WaitQueueTimeoutError[^]*PASSED[^]*shop may have had a full connection pool[^]* shop +\d+\+ +0\+ /);
+});
+
 test('limits decide the exit code, and an earlier report is compared', async t => {
   const { cluster, watch } = await launch(t, { shards: 0, members: 1 });
   write('load.mjs', `await using client = new (await import('mongodb')).MongoClient('${cluster.uri}', { appName: 'shop' });

@@ -11,6 +11,7 @@
 #include "common/tools/observer/request_text.h"
 #include "deploy/cli/watch/report/calls_figures.h"
 #include "deploy/cli/watch/report/calls_order.h"
+#include "deploy/cli/watch/report/calls_pools.h"
 #include "deploy/cli/watch/requests.h"
 
 enum {
@@ -40,6 +41,7 @@ struct source {
   int64_t tried_us; // the last fetch that has caught up was sent at this time, or the last one that failed ended at it
   int32_t refusal;  // the error with which it has answered the last fetch, or 0
   bool has_ended;   // it has left the cluster
+  struct pools pools;
   struct source *next_source;
 };
 
@@ -143,6 +145,7 @@ static int64_t take_reply(struct arena *a, struct source *s, const bson_t *reply
       .now_us = remote_us + s->offset_us, .has_more = doc_has(reply, "more"), .is_cut = doc_has(reply, "cut")};
   batch.ended = read_attempts(a, s, reply, "ended", &batch.n_ended);
   batch.running = read_attempts(a, s, reply, "running", &batch.n_running);
+  pools_examine(&s->pools, &batch, s->calls->tally);
   if (!attempt_order_add(s->calls->order, s->attempts, &batch))
     add_unobserved(s, s->replied_us, now_us, "reported some attempts too late to tell whether they were retried.");
   s->replied_us = batch.now_us;

@@ -12,6 +12,11 @@ struct feed;
 enum { CALLS_MAX_APPLICATIONS = 50 };
 #define CALLS_FURTHER_APPLICATIONS "(further applications)"
 
+// Returns the name of an application in sentences and tables.
+static inline const char *application_name(const char *app) {
+  return *app ? app : "(no appName)";
+}
+
 struct call_span {
   int64_t start_ms, end_ms;
 };

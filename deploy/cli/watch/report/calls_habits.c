@@ -39,17 +39,26 @@ static bool has_other_owner(const struct habits *h, struct succession s) {
   return s.has_cluster_time && !s.is_causal && (h->repeats_promptly || !repeats_promptly(s));
 }
 
+static int64_t usual_pause_us(const struct habits *h) {
+  return h->shortest_pause_us * 9 / 10;
+}
+
 // Returns true if the transaction comes too late for a retry. A busy client or an application's own backoff can cause a
 // delay too, so one of less than a second counts only if it is the usual pause, and the application has never retried sooner.
 static bool follows_pause(struct habits *h, struct succession s) {
-  int64_t usual_us = h->shortest_pause_us * 9 / 10, backoff_us = longest_backoff_us(s);
+  int64_t usual_us = usual_pause_us(h), backoff_us = longest_backoff_us(s);
   bool has_pace = h->samples == ENOUGH_SAMPLES && usual_us > backoff_us + TURNAROUND_US;
   h->retries |= has_pace && s.pause_us < usual_us;
   bool is_usual = has_pace && !h->retries && s.pause_us < h->shortest_pause_us * 3 / 2 + TURNAROUND_US;
   return s.has_server && (s.pause_us > backoff_us + LONG_PAUSE_US || is_usual);
 }
 
+static bool looks_like_new_call(const struct habits *h, struct succession s) {
+  return h->keeps_sessions && (h->repeats || !s.is_identical) && s.pause_us >= usual_pause_us(h);
+}
+
 enum successor habits_judge(struct habits *h, struct succession s) {
   if (can_only_be_retry(h, s)) return SUCCESSOR_RETRY;
-  return has_other_owner(h, s) || follows_pause(h, s) ? SUCCESSOR_NEW_CALL : SUCCESSOR_UNDECIDED;
+  if (has_other_owner(h, s) || follows_pause(h, s)) return SUCCESSOR_NEW_CALL;
+  return looks_like_new_call(h, s) ? SUCCESSOR_AMBIGUOUS : SUCCESSOR_UNDECIDED;
 }

@@ -25,7 +25,12 @@ struct habits {
   bool retries;          // a transaction has followed a failed one sooner than the shortest pause
 };
 
-enum successor { SUCCESSOR_RETRY, SUCCESSOR_NEW_CALL, SUCCESSOR_UNDECIDED };
+enum successor {
+  SUCCESSOR_RETRY,
+  SUCCESSOR_NEW_CALL,
+  SUCCESSOR_UNDECIDED, // nothing speaks against a retry
+  SUCCESSOR_AMBIGUOUS, // the same, but the application's new calls look just like it
+};
 
 // Learns from a transaction that follows a commit.
 void habits_learn(struct habits *h, struct succession s);

@@ -229,10 +229,12 @@ static bool retries_transaction(struct habits *habits, struct open_call *c, cons
   // If the run has begun during the transaction, its first command is unknown.
   if (is_next && !begins_alike(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
   enum successor successor = is_next ? habits_judge(habits, succession_of(c, a)) : SUCCESSOR_UNDECIDED;
-  if (successor != SUCCESSOR_UNDECIDED) return successor == SUCCESSOR_RETRY;
+  if (successor == SUCCESSOR_RETRY || successor == SUCCESSOR_NEW_CALL) return successor == SUCCESSOR_RETRY;
   bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
   bool differs = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time && a->subject != c->first.subject;
   c->has_unknown_end = !is_next || is_late || differs;
+  c->call.may_hide_failure |=
+      successor == SUCCESSOR_AMBIGUOUS && !c->has_unknown_end && !(c->last.flags & ATTEMPT_OWN_ERROR);
   return !c->has_unknown_end;
 }
 

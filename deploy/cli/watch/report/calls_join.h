@@ -44,7 +44,8 @@ struct joined_call {
   uint8_t kind;    // an enum call_kind, which is CALL_ANY for other commands
   bool has_result; // a success of its kind; false if a change stream has delivered no event
   bool in_doubt;
-  bool is_retryable; // a driver may send its last attempt again after a network error
+  bool may_hide_failure; // one of its retries may have been the application's next call
+  bool is_retryable;     // a driver may send its last attempt again after a network error
 };
 
 typedef void call_receiver(void *ctx, const struct joined_call *call);

@@ -63,6 +63,13 @@ void call_tally_gap(struct call_tally *t, int64_t start_us, int64_t end_us, cons
   ARENA_PUSH(t->arena, t->gaps, t->n_gaps, t->gaps_capacity, gap);
 }
 
+void call_tally_gap_of(struct call_tally *t, uint8_t application, int64_t start_us, int64_t end_us,
+                       const char *predicate) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  call_tally_gap(t, start_us, end_us,
+                 arena_printf(a, "%s %s", application_name(t->applications[application].name), predicate));
+}
+
 void call_tally_unobserved(struct call_tally *t, int64_t start_us, int64_t end_us) {
   struct call_span span = {wall_ms(t, start_us), wall_ms(t, end_us)};
   if (t->n_unobserved == MAX_GAPS) {
@@ -204,6 +211,9 @@ static void count_call(struct call_tally *t, const struct joined_call *call) {
 
 void call_tally_add(void *tally, const struct joined_call *call) {
   struct call_tally *t = tally;
+  if (call->may_hide_failure)
+    call_tally_gap_of(t, call->application, call->start_us, call->end_us,
+                      "keeps its sessions, so a failed transaction and the next one may count as one retried call.");
   if (call->outcome == CALL_LOST && call->is_retryable)
     ARENA_PUSH(t->arena, t->lost, t->n_lost, t->lost_capacity, *call);
   else

@@ -71,6 +71,9 @@ uint8_t call_tally_application(struct call_tally *t, const char *name);
 call_receiver call_tally_add; // Its context is the tally.
 // Notes that evidence is missing. The text is copied.
 void call_tally_gap(struct call_tally *t, int64_t start_us, int64_t end_us, const char *text);
+// Does the same with a sentence that begins with an application's name.
+void call_tally_gap_of(struct call_tally *t, uint8_t application, int64_t start_us, int64_t end_us,
+                       const char *predicate);
 // Notes that a daemon may have served calls in this time without reporting them, so that a retry can be missing.
 void call_tally_unobserved(struct call_tally *t, int64_t start_us, int64_t end_us);
 // Ends the run, after its last call and gap. `active` is described at calls_stop().

@@ -10,10 +10,6 @@
 
 enum { MAX_EVENTS = 60, MAX_NAMED_GAPS = 3, MAX_NAMED_APPLICATIONS = 5 };
 
-const char *application_name(const char *app) {
-  return *app ? app : "(no appName)";
-}
-
 // --- applications ---
 
 static bool exceeds(const struct limits *limits, const struct application_figures *f) {

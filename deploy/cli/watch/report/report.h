@@ -20,7 +20,4 @@ struct report_input {
 // writer. Sets *keeps_limits to false if --limit requires the exit code 1.
 bson_t *report_build(const struct report_input *in, bool *keeps_limits);
 
-// Returns the name of an application for a sentence or a table.
-const char *application_name(const char *app);
-
 #endif

@@ -4,6 +4,7 @@
 #include "common/base/fast_hash.h"
 #include "deploy/cli/watch/report/calls_figures.h"
 #include "deploy/cli/watch/report/calls_order.h"
+#include "deploy/cli/watch/report/calls_pools.h"
 #include "tests/support/case_filter.h"
 #include "tests/unit/tables.h"
 
@@ -180,6 +181,18 @@ static void test_a_transaction_after_a_pause_is_no_retry(void **state) {
   EXPECT_PACED("calls=5,retried=2,ms=60", 30, 25, 40, -5, 30, -40);
 }
 
+static size_t gaps_after(const int64_t *pauses_ms, size_t n) {
+  (void)paced(pauses_ms, n);
+  return tally->n_gaps;
+}
+
+static void test_a_retry_that_looks_like_the_next_call_is_a_gap(void **state) {
+  assert_int_equal(gaps_after((const int64_t[]){1, 1, 1, -1}, 4), 1);
+  assert_non_null(strstr(tally->gaps->text, "shop keeps its sessions"));
+  assert_int_equal(gaps_after((const int64_t[]){30, 25, 40, -5}, 4), 0);
+  assert_int_equal(gaps_after((const int64_t[]){-1}, 1), 0);
+}
+
 // A transaction with `earlier` arguments commits. The next one fails at 30 ms, and the last one begins with `flags` at `ms`.
 static const char *pooled(uint64_t earlier, int flags, int64_t ms, uint64_t arguments) {
   return joined(LIST(AT(0, 5, WRITE, FIRST, .subject = earlier << 32), AT(5, 10, COMMIT, STATEMENT),
@@ -275,6 +288,36 @@ static void test_a_write_that_begins_after_the_script_is_not_in_doubt(void **sta
   EXPECT("calls=1,unfinished=1,ms=900", AT(END_MS + 100, END_MS + 1000, WRITE, ATTEMPT_RUNNING | ATTEMPT_IN_DOUBT));
   EXPECT("calls=1,unfinished=1,doubt=1,ms=900",
          AT(END_MS - 100, END_MS + 800, WRITE, ATTEMPT_RUNNING | ATTEMPT_IN_DOUBT));
+}
+
+// --- connection pools ---
+
+// `n` calls wait until 1,050 ms. The last one has begun at `latest_ms`. Returns the length of the gap that `next` causes, or 0.
+static int64_t pool_gap_ms(size_t n, int64_t latest_ms, struct call_attempt next) {
+  struct pools pools = {};
+  struct call_attempt calls[4];
+  begin();
+  for (int64_t ms = 100; ms <= 1000; ms += 100) {
+    for (size_t i = 0; i < n; i++) calls[i] = AT(i + 1 < n ? 0 : latest_ms, ms, WRITE, ATTEMPT_RUNNING);
+    pools_examine(&pools,
+                  &(struct attempt_batch){.running = calls, .n_running = n - (ms < latest_ms), .now_us = ms * 1000},
+                  tally);
+  }
+  for (size_t i = 0; i < n; i++) calls[i] = AT(calls[i].start_us / 1000, 1050, WRITE, 0);
+  pools_examine(&pools, &(struct attempt_batch){.ended = calls, .n_ended = n, .now_us = 1050000}, tally);
+  pools_examine(&pools, &(struct attempt_batch){.ended = &next, .n_ended = 1, .now_us = 1200000}, tally);
+  return tally->n_gaps ? tally->gaps->end_ms - tally->gaps->start_ms : 0;
+}
+
+static void test_a_call_that_follows_a_full_pool_shows_a_queue(void **state) {
+  const struct call_attempt prompt = AT(1051, 1052, WRITE, 0);
+  assert_int_equal(pool_gap_ms(4, 251, prompt), 800);
+  assert_int_equal(pool_gap_ms(4, 251, AT(1051, 1052, WRITE, FIRST)), 800);
+  assert_int_equal(pool_gap_ms(4, 251, AT(1080, 1081, WRITE, 0)), 0);
+  assert_int_equal(pool_gap_ms(4, 251, AT(1051, 1052, WRITE, STATEMENT)), 0);
+  assert_int_equal(pool_gap_ms(4, 251, AT(1051, 1052, GET_MORE, STREAM)), 0);
+  assert_int_equal(pool_gap_ms(4, 990, prompt), 0); // The pool was still growing.
+  assert_int_equal(pool_gap_ms(1, 0, prompt), 0);
 }
 
 // --- several daemons ---
@@ -499,6 +542,7 @@ int main(void) {
       cmocka_unit_test(test_a_go_query_does_not_show_its_deadline),
       cmocka_unit_test(test_a_transaction_is_one_call_with_its_retries),
       cmocka_unit_test(test_a_transaction_after_a_pause_is_no_retry),
+      cmocka_unit_test(test_a_retry_that_looks_like_the_next_call_is_a_gap),
       cmocka_unit_test(test_a_transaction_in_a_new_session_object_is_no_retry),
       cmocka_unit_test(test_arguments_that_only_a_retry_repeats_show_it),
       cmocka_unit_test(test_a_transaction_is_retried_after_the_deadline_of_a_statement),
@@ -507,6 +551,7 @@ int main(void) {
       cmocka_unit_test(test_a_stream_resumes_in_any_session),
       cmocka_unit_test(test_calls_without_a_known_end),
       cmocka_unit_test(test_a_write_that_begins_after_the_script_is_not_in_doubt),
+      cmocka_unit_test(test_a_call_that_follows_a_full_pool_shows_a_queue),
       cmocka_unit_test(test_a_paused_router_reports_an_attempt_after_its_retry),
       cmocka_unit_test(test_a_cut_router_reports_an_attempt_after_its_retry),
       cmocka_unit_test(test_a_running_attempt_holds_back_its_session),
