@@ -261,7 +261,8 @@ static const struct daemon_state *primary_of(const struct evidence *e) {
   return NULL;
 }
 
-// A handover can pass between two probes, but a driver may need much longer to find the new primary.
+// A handover can pass between two probes, but a driver may need much longer to find the new primary. A probe shows the loss
+// late, so the gap is longer than the time without a primary.
 static void follow_cluster(struct operation *op, void *calls) {
   struct calls *c = calls;
   const struct daemon_state *primary = primary_of(c->feed->evidence);
@@ -269,10 +270,11 @@ static void follow_cluster(struct operation *op, void *calls) {
     const struct daemon_state *former = primary;
     add_new_sources(c, op->loop);
     primary = primary_of(c->feed->evidence);
-    if (former && primary) since_us -= PROBE_MS * 1000L;
+    if (former) since_us -= PROBE_MS * 1000L;
     if (c->feed->plain && (!primary || primary != former))
-      call_tally_gap(c->tally, since_us, clock_mono_us(),
-                     "The replica set had no primary, so calls that gave up while looking for one are missing.");
+      call_tally_gap(
+          c->tally, since_us, clock_mono_us(),
+          "The replica set lost its primary, so calls that gave up while looking for the next one are missing.");
   }
   c->n_running--;
 }
