@@ -114,6 +114,8 @@ static int start(void **state) {
   router = client_of(&cluster.routers[0]);
   moves_setup(router);
   *state = writers_start(through, 2);
+  // A resharding needs about ten documents for each chunk.
+  WAIT_UNTIL(count_documents(router, "test", "moving", "{}") >= 100, "the writers have stored too few documents");
   return 0;
 }
 
