@@ -146,6 +146,7 @@ static void close_call(struct call_joiner *j, struct open_call *c) {
   const struct call_attempt *a = &c->last;
   call->outcome = outcome_of(c);
   call->code = a->code;
+  if (call->may_hide_failure) call->attempts = 1; // The number of retried calls must stay a lower bound.
   call->is_retryable =
       !c->is_aborted && (a->kind == ATTEMPT_READ || a->flags & (ATTEMPT_HAS_NUMBER | ATTEMPT_OF_STREAM));
   call->has_result = call->outcome == CALL_SUCCEEDED || call->outcome == CALL_OWN_ERROR;
@@ -222,7 +223,8 @@ static bool follows_commit(const struct open_call *c, const struct call_attempt 
 }
 
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
-// if the daemon has closed the connection, the Node.js driver can omit the label and still use the session again.
+// if the daemon has closed the connection, the Node.js driver can omit the label and still use the session again. An
+// identical command then shows a retry only if the application's new calls differ from each other.
 static bool retries_transaction(struct habits *habits, struct open_call *c, const struct call_attempt *a) {
   if (!(a->flags & ATTEMPT_IN_TRANSACTION) || !has_transient_error(c)) return false;
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
@@ -231,10 +233,10 @@ static bool retries_transaction(struct habits *habits, struct open_call *c, cons
   enum successor successor = is_next ? habits_judge(habits, succession_of(c, a)) : SUCCESSOR_UNDECIDED;
   if (successor == SUCCESSOR_RETRY || successor == SUCCESSOR_NEW_CALL) return successor == SUCCESSOR_RETRY;
   bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
-  bool differs = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time && a->subject != c->first.subject;
-  c->has_unknown_end = !is_next || is_late || differs;
-  c->call.may_hide_failure |=
-      successor == SUCCESSOR_AMBIGUOUS && !c->has_unknown_end && !(c->last.flags & ATTEMPT_OWN_ERROR);
+  bool may_lack_label = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time;
+  bool is_ambiguous = successor == SUCCESSOR_AMBIGUOUS || (may_lack_label && habits->repeats);
+  c->has_unknown_end = !is_next || is_late || (may_lack_label && a->subject != c->first.subject);
+  c->call.may_hide_failure |= is_ambiguous && !c->has_unknown_end && !(c->last.flags & ATTEMPT_OWN_ERROR);
   return !c->has_unknown_end;
 }
 

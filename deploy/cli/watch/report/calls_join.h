@@ -44,7 +44,7 @@ struct joined_call {
   uint8_t kind;    // an enum call_kind, which is CALL_ANY for other commands
   bool has_result; // a success of its kind; false if a change stream has delivered no event
   bool in_doubt;
-  bool may_hide_failure; // one of its retries may have been the application's next call
+  bool may_hide_failure; // a transaction that followed its error may have been a retry or a new call
   bool is_retryable;     // a driver may send its last attempt again after a network error
 };
 

@@ -213,7 +213,7 @@ void call_tally_add(void *tally, const struct joined_call *call) {
   struct call_tally *t = tally;
   if (call->may_hide_failure)
     call_tally_gap_of(t, call->application, call->start_us, call->end_us,
-                      "keeps its sessions, so a failed transaction and the next one may count as one retried call.");
+                      "sent a transaction that may have been a retry or a new call, so a failure may be missing.");
   if (call->outcome == CALL_LOST && call->is_retryable)
     ARENA_PUSH(t->arena, t->lost, t->n_lost, t->lost_capacity, *call);
   else

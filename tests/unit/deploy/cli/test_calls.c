@@ -175,10 +175,10 @@ static void test_a_transaction_after_a_pause_is_no_retry(void **state) {
   EXPECT_PACED("calls=1,retried=1,ms=520", -500);
   EXPECT_PACED("calls=5,failed=1,ms=10", 30, 25, 40, -25);
   EXPECT_PACED("calls=4,retried=1,ms=25", 30, 25, 40, -5);
-  EXPECT_PACED("calls=4,retried=1,ms=45", 30, 1, 40, -25);
-  EXPECT_PACED("calls=4,retried=1,ms=220", 30, 25, 40, -200); // It has a backoff of its own.
+  EXPECT_PACED("calls=4,ms=45", 30, 1, 40, -25);
+  EXPECT_PACED("calls=4,ms=220", 30, 25, 40, -200); // It has a backoff of its own.
   // The application has shown that it retries, so it is merely late the second time.
-  EXPECT_PACED("calls=5,retried=2,ms=60", 30, 25, 40, -5, 30, -40);
+  EXPECT_PACED("calls=5,retried=1,ms=60", 30, 25, 40, -5, 30, -40);
 }
 
 static size_t gaps_after(const int64_t *pauses_ms, size_t n) {
@@ -188,7 +188,7 @@ static size_t gaps_after(const int64_t *pauses_ms, size_t n) {
 
 static void test_a_retry_that_looks_like_the_next_call_is_a_gap(void **state) {
   assert_int_equal(gaps_after((const int64_t[]){1, 1, 1, -1}, 4), 1);
-  assert_non_null(strstr(tally->gaps->text, "shop keeps its sessions"));
+  assert_non_null(strstr(tally->gaps->text, "shop sent a transaction"));
   assert_int_equal(gaps_after((const int64_t[]){30, 25, 40, -5}, 4), 0);
   assert_int_equal(gaps_after((const int64_t[]){-1}, 1), 0);
 }
@@ -215,6 +215,10 @@ static void test_a_transaction_in_a_new_session_object_is_no_retry(void **state)
   EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_LEFT), other);
   EXPECT("calls=1,retried=1,ms=30", dropped, AT(20, 30, WRITE, FIRST, .txn_number = 1));
   EXPECT("calls=2,ms=10", dropped, other);
+  // This application's new calls are identical too, so only the wait is counted.
+  EXPECT("calls=2,ms=2010", AT(0, 5, WRITE, FIRST), AT(5, 10, COMMIT, STATEMENT),
+         AT(2000, 2010, WRITE, FIRST | ATTEMPT_DROPPED, .txn_number = 1), AT(4000, 4005, WRITE, FIRST, .txn_number = 2),
+         AT(4005, 4010, COMMIT, STATEMENT, .txn_number = 2));
 }
 
 static void test_arguments_that_only_a_retry_repeats_show_it(void **state) {
