@@ -188,6 +188,8 @@ static void await_conversion(struct operation *op, void *arg) {
 static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   struct node *n = ctx;
   local_role_changed(n);
+  // The first requests must not get weaker concerns than they got from the former primary.
+  if (state == MEMBER_PRIMARY || state == MEMBER_SECONDARY) rw_defaults_load(n);
   node_topology_check(n); // wakes the waiting hellos before transactions_tick() interrupts the transactions
   transactions_tick(n);
   if (n->own->testing) member_testing_role_changed(n);

@@ -19,7 +19,7 @@ void rw_defaults_append(const struct node *n, const bson_t *doc, bson_t *reply);
 void rw_defaults_append_status(struct node *n, struct arena *a, bson_t *reply);
 // Returns true if setDefaultRWConcern has stored a write concern in this replica set.
 bool rw_defaults_has_write_concern(struct node *n, struct arena *a);
-// Reloads the defaults. The node calls it periodically, because they may have been set on another member.
+// Reloads the defaults. The node calls it periodically and when its role changes, because they may have been set on another member.
 void rw_defaults_load(struct node *n);
 // Applies the defaults to a request that specifies no concern.
 void rw_defaults_apply(const struct node *n, struct request *r);

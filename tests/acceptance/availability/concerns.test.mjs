@@ -5,8 +5,8 @@ import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { Long, UUID } from 'mongodb';
 import { timedOnly } from '../../support/environment.mjs';
-import { until } from '../../support/wait.mjs';
-import { newStableCluster, restart, run, startSet, whilePaused } from '../../support/replica-set.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
+import { hello, newStableCluster, restart, run, startSet, whilePaused } from '../../support/replica-set.mjs';
 
 const MEMBERS = [{}, { priority: 0 }, { priority: 0 }], REALISTIC = ['--setParameter', 'realisticFailures=true'];
 const writeConcern = { w: 'majority', wtimeout: 50 }, BRIEF = { writeConcern: { w: 'majority', wtimeoutMS: 50 } };
@@ -168,4 +168,16 @@ test('wtimeout does not limit the time that a primary needs to apply a large wri
   await c.createIndexes(['w', 'x', 'y', 'z'].map(name => ({ key: { a: 1, [name]: 1 } })));
   await c.insertOne({ a: [...Array(200000).keys()] }, BRIEF);
   assert.equal(await c.estimatedDocumentCount(), 1);
+});
+
+test('a new primary applies the default write concern to its first write', async t => {
+  const { members } = await newStableCluster(t).replicaSet('shardd', 'rs', 3);
+  for (const [i, w] of [4, 1, 5].entries()) {
+    const successor = members[(i + 1) % members.length];
+    await run(members[i], { setDefaultRWConcern: 1, defaultWriteConcern: { w }, writeConcern: { w: 3 } });
+    await untilNoError(() => run(successor, { replSetStepUp: 1 }));
+    await until(async () => (await hello(successor)).isWritablePrimary);
+    const code = await run(successor, { insert: 'c', documents: [{}] }, 'app').then(() => 0, error => error.code);
+    assert.equal(code, w > members.length ? 100 : 0, `w: ${w}`);
+  }
 });
