@@ -7,7 +7,7 @@
 #include "common/base/buf.h"
 #include "tests/chaos/combinations/operations.h"
 
-enum { AWAIT_MS = 20, PERCENT_RESUMED = 3, STALLED_MS = 60000, ERROR_PAUSE_MS = 50 };
+enum { AWAIT_MS = 20, PERCENT_RESUMED = 3, SLOW_MS = 10000, STALLED_MS = 60000, ERROR_PAUSE_MS = 50 };
 
 struct replayed {
   int version;
@@ -32,7 +32,8 @@ struct watcher {
   struct actor actor;
   struct stream streams[COLLECTIONS];
   int n_streams;
-  bool history_lost; // an initial sync or log truncation has legitimately ended a stream
+  bool history_lost;  // an initial sync or log truncation has legitimately ended a stream
+  bool keeps_cursors; // the final check has waited long for the streams
   struct replayed replayed[COLLECTIONS][NUMBERS];
 };
 
@@ -162,7 +163,7 @@ static void follow(struct watcher *w, struct stream *s) {
   struct actor *a = &w->actor;
   const char *db = s->collection ? s->collection->db : "admin";
   const char *name = s->collection ? s->collection->name : "$cmd.aggregate";
-  bool closes = rng_chance(&a->rng, PERCENT_RESUMED);
+  bool closes = rng_chance(&a->rng, PERCENT_RESUMED) && !w->keeps_cursors;
   if (!s->cursor) s->router = rng_below(&a->rng, FLEET_ROUTERS);
   a->router = s->router;
   // A small last batch makes the stream resume in the middle of a transaction's events.
@@ -229,6 +230,8 @@ void watcher_check(struct watcher *w, uint64_t last_write) {
     uint64_t before = backlog(w, last_write);
     watcher_turn(w);
     if (backlog(w, last_write) != before) advanced_at = now_ms();
+    // A slow stream can need longer to reach its next resume token than its cursors live.
+    w->keeps_cursors |= now_ms() - advanced_at > SLOW_MS;
   } while (!compare(w, false) && now_ms() - advanced_at < STALLED_MS);
   if (compare(w, false) || !backlog(w, last_write))
     (void)compare(w, true);
