@@ -100,7 +100,9 @@ static enum call_kind kind_of(const struct call_attempt *a) {
 
 static void extend(struct open_call *c, const struct call_attempt *a) {
   c->call.end_us = BSON_MAX(a->end_us, c->call.start_us);
-  c->has_cluster_time |= !(a->flags & NO_REPLY) || a->flags & ATTEMPT_RESUMES;
+  // After a timeout, the client may give up the abort too, just as its reply is sent.
+  bool may_be_unread = a->kind == ATTEMPT_ABORT && c->last.flags & ATTEMPT_LEFT;
+  c->has_cluster_time |= (!(a->flags & NO_REPLY) && !may_be_unread) || a->flags & ATTEMPT_RESUMES;
   c->has_server = !(a->flags & NO_REPLY) && !starts_server_search(a->code);
   bool is_troubled = attempt_has_failed(a) || duration_us(a) >= TRACE_SLOW_US;
   if (is_troubled && !c->call.example && a->kind != ATTEMPT_ABORT) c->call.example = a->id;

@@ -213,6 +213,7 @@ static void test_a_transaction_in_a_new_session_object_is_no_retry(void **state)
   const struct call_attempt dropped = AT(0, 10, WRITE, FIRST | ATTEMPT_DROPPED);
   const struct call_attempt other = AT(20, 30, WRITE, FIRST, .txn_number = 1, .subject = 1UL << 32);
   EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_LEFT), other);
+  EXPECT("calls=1,retried=1,ms=30", AT(0, 10, WRITE, FIRST | ATTEMPT_LEFT), AT(10, 15, ABORT, STATEMENT), other);
   EXPECT("calls=1,retried=1,ms=30", dropped, AT(20, 30, WRITE, FIRST, .txn_number = 1));
   EXPECT("calls=2,ms=10", dropped, other);
   // This application's new calls are identical too, so only the wait is counted.
