@@ -345,6 +345,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   routing_cache_preload(op, rt->cache);
   write_blocks_watch_shard_list(shard_list_is_missing, rt);
   rt->sampler = sampler_new(rt);
+  router_rw_defaults_load(op, rt); // The first requests need them, and the background job may be late.
   if (!load_testing_settings(op, rt, err)) return false;
   rt->cursors = router_cursors_new(rt);
   rt->transactions = router_transactions_new(rt);

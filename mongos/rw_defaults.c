@@ -7,16 +7,8 @@
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/default_concern.h"
+#include "common/sharding/catalog_client.h"
 #include "mongos/routing/forward.h"
-
-static bson_t *find_command(struct arena *a) {
-  bson_t *body = doc_of_str(a, "find", "settings");
-  BCON_APPEND(body, "filter", "{", "_id", BCON_UTF8("ReadWriteConcernDefaults"), "}");
-  bson_append_int32(body, "limit", -1, 1);
-  bson_append_bool(body, "singleBatch", -1, true);
-  BCON_APPEND(body, "readConcern", "{", "level", BCON_UTF8("majority"), "}");
-  return body;
-}
 
 void rw_defaults_free(struct router *rt) {
   bson_destroy(rt->defaults.write);
@@ -34,15 +26,15 @@ static void take(struct router *rt, const bson_t *doc) {
 }
 
 void router_rw_defaults_load(struct operation *op, struct router *rt) {
-  const bson_t *reply;
+  const bson_t **docs;
+  size_t n;
   struct error err = {0};
-  bson_t cursor, batch, doc = BSON_INITIALIZER;
-  if (!config_call(op, rt, "config", find_command(op->arena), true, &reply, &err)) {
+  if (!catalog_find(op, rt->config, "settings", doc_of_str(op->arena, "_id", "ReadWriteConcernDefaults"), NULL, 1,
+                    &docs, &n, &err)) {
     log_debug("SHARDING", "Failed to read the default read and write concerns", "error:e", &err);
     return;
   }
-  if (doc_doc(reply, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", &batch)) (void)doc_doc(&batch, "0", &doc);
-  take(rt, &doc);
+  take(rt, n ? docs[0] : arena_bson(op->arena));
 }
 
 const bson_t *router_write_concern(const struct request *r) {

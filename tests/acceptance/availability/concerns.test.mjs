@@ -5,6 +5,8 @@ import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { Long, UUID } from 'mongodb';
 import { timedOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
+import { Cluster } from '../../support/manual-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { hello, newStableCluster, restart, run, startSet, whilePaused } from '../../support/replica-set.mjs';
 
@@ -180,4 +182,15 @@ test('a new primary applies the default write concern to its first write', async
     const code = await run(successor, { insert: 'c', documents: [{}] }, 'app').then(() => 0, error => error.code);
     assert.equal(code, w > members.length ? 100 : 0, `w: ${w}`);
   }
+});
+
+test('a new router applies the default write concern to its first write', async t => {
+  const cluster = await Cluster.start({ shards: 1, argv: ['--setParameter', 'enableTestCommands=1'] });
+  t.after(() => cluster.stop());
+  await cluster.client.db('app').collection('c').insertOne({});
+  await cluster.client.db('admin').command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 2 } });
+  // This delays the router's entry in config.mongos, and thus its background work.
+  await failPoint(cluster.sets.cfg.members[0], 'failCommand', { failCommands: ['update'], failInternalCommands: true, blockConnection: true, blockTimeMS: 2000 }, { times: 1 });
+  const client = await (await cluster.router()).client();
+  await assert.rejects(client.db('app').collection('c').insertOne({}), { code: 100 });
 });
