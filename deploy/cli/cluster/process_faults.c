@@ -333,7 +333,9 @@ static const char *complete_halt(struct operation *op, const struct action *x, i
   const char *time = fault_time_phrase(a, for_ms);
   // All targets get the signal at once, so that none of them takes over from another.
   struct signals s = {x, signal};
+  pending_signals++; // A short timer must not end the fault before it has begun.
   op_parallel(op, x->done.n, signal_target, &s);
+  pending_signals--;
   if (s.err.code) return error_set(err, s.err.code, "%s", s.err.message);
   const char *begun =
       signal == SIGTERM ? describe_done(a, x, "is shutting down", "are shutting down") : complete_halt(op, x, signal);
