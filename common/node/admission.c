@@ -72,8 +72,11 @@ static bool needs_replica_set(const char *command) {
 }
 
 [[nodiscard]] static bool member_admits(struct request *r, struct error *err) {
-  return between_tests_admit(r, err) && maintenance_admit(r, err) && state_allows(request_node(r), r, err) &&
-         final_reply_admit(r, err) && ddl_fence_admit(r, err);
+  struct node *n = request_node(r);
+  if (!between_tests_admit(r, err) || !maintenance_admit(r, err) || !state_allows(n, r, err)) return false;
+  r->needs_confirmed_primary =
+      r->read_mode == READ_PRIMARY && repl_in_office(n->repl) && command_counter(r->command) != COUNTER_GETMORE;
+  return final_reply_admit(r, err) && ddl_fence_admit(r, err);
 }
 
 bool node_admit(void *daemon, struct request *r, struct error *err) {

@@ -28,7 +28,10 @@ bool node_await_times(struct request *r, struct error *err) {
   // Announce the commit point first. On a healthy set, the secondaries then report their progress before they confirm
   // the primary.
   if (majority_point_needs_announcement(repl)) majority_point_announce(repl);
-  return !repl_in_office(repl) || overlay_serves(r) || repl_confirm_read(r, repl, err);
+  // A member that has stepped down since it admitted the read may lack its successor's writes.
+  bool needs_primary = repl_in_office(repl) || r->needs_confirmed_primary;
+  r->needs_confirmed_primary = false;
+  return !needs_primary || overlay_serves(r) || repl_confirm_read(r, repl, err);
 }
 
 // MongoDB confirms the primary with a no-op, so the read waits for a delayed voter even if the set is idle. A barrier is

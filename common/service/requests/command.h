@@ -62,6 +62,7 @@ struct request {
   uint8_t lsid[16];
   int64_t txn_number;
   enum read_mode read_mode;
+  bool needs_confirmed_primary; // a primary has admitted it, and has not yet confirmed its role for the read concern
   enum read_level read_level;
   bool has_read_level;                          // the request specifies the level
   uint64_t after_cluster_time, at_cluster_time; // 0 = none
