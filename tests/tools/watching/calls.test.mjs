@@ -70,6 +70,7 @@ test('the report joins the retries of each kind of call', async t => {
     ['commitTransaction', 'node-withTransaction', drop], ['getMore', 'node-stream', drop], ['insert', 'node-retryWrites', drop],
     // After a network error, the driver would discard the session, and the next transaction could not look like a retry.
     ['update', 'node-givesUp', { errorCode: 24 }, 2], ['update', 'node-withTransaction', { errorCode: 24 }],
+    ['update', 'node-causalConsistency', { errorCode: 24 }], ['find', 'node-retryReads', { errorCode: 6 }],
     // The Node.js driver ignores timeoutMS.
     ...python ? [['find', 'python-timeoutMS', { errorCode: 6 }, 2], ['find', 'python-withTransaction', { errorCode: 24 }]] : [],
   ];
@@ -85,6 +86,10 @@ test('the report joins the retries of each kind of call', async t => {
   const of = name => report.applications.find(({ app }) => app === `node-${name}`);
   assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 1 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
   assert.ok(of('givesUp').failed >= 2);
+  // On a busy machine, the pause can differ from the usual one. The report must then admit its doubt.
+  const hasGap = name => report.gaps.some(({ text }) => text.startsWith(`node-${name} `));
+  assert.ok(of('retryReads').failed === 1 || hasGap('retryReads'));
+  assert.ok(of('causalConsistency').failed === 0 || hasGap('causalConsistency'));
   assert.deepEqual(['default', 'withTransaction', 'stream', 'duplicate'].map(name => of(name).failed), [0, 0, 0, 0]);
 });
 

@@ -4,18 +4,19 @@ enum {
   BACKOFF_US = 5000, // withTransaction() multiplies this by 1.5 for each attempt, and waits for a random part of it
   MAX_BACKOFF_US = 500000,
   TURNAROUND_US = 10000,   // a client needs less to read a reply and to send its next command
+  READ_RETRY_US = 40000,   // this leaves it time to connect to another router
   LONG_PAUSE_US = 1000000, // even a busy client needs less
   ENOUGH_SAMPLES = 3,
 };
 
-static int64_t longest_backoff_us(struct succession s) {
+static int64_t longest_retry_us(struct succession s) {
   int64_t us = BACKOFF_US;
   for (uint32_t i = 0; i < s.attempts && us < MAX_BACKOFF_US; i++) us += us / 2;
-  return us;
+  return us + TURNAROUND_US;
 }
 
 static bool repeats_promptly(struct succession s) {
-  return s.is_identical && (!s.has_server || s.pause_us < longest_backoff_us(s) + TURNAROUND_US);
+  return s.is_identical && (!s.has_server || s.pause_us < longest_retry_us(s));
 }
 
 void habits_learn(struct habits *h, struct succession s) {
@@ -25,6 +26,21 @@ void habits_learn(struct habits *h, struct succession s) {
   h->repeats |= s.is_identical;
   h->repeats_promptly |= repeats_promptly(s);
 }
+
+static int64_t usual_pause_us(const struct habits *h) {
+  return h->shortest_pause_us * 9 / 10;
+}
+
+// Returns true if the application always pauses for longer than a retry would need.
+static bool has_pace(const struct habits *h, int64_t retry_us) {
+  return h->samples == ENOUGH_SAMPLES && usual_pause_us(h) > retry_us;
+}
+
+static bool is_usual_pause(const struct habits *h, struct succession s) {
+  return s.pause_us >= usual_pause_us(h) && s.pause_us < h->shortest_pause_us * 3 / 2 + TURNAROUND_US;
+}
+
+// --- transactions ---
 
 // Returns true if the application's new calls have never followed each other in this way.
 static bool can_only_be_retry(const struct habits *h, struct succession s) {
@@ -39,26 +55,51 @@ static bool has_other_owner(const struct habits *h, struct succession s) {
   return s.has_cluster_time && !s.is_causal && (h->repeats_promptly || !repeats_promptly(s));
 }
 
-static int64_t usual_pause_us(const struct habits *h) {
-  return h->shortest_pause_us * 9 / 10;
-}
-
 // Returns true if the transaction comes too late for a retry. A busy client or an application's own backoff can cause a
 // delay too, so one of less than a second counts only if it is the usual pause, and the application has never retried sooner.
 static bool follows_pause(struct habits *h, struct succession s) {
-  int64_t usual_us = usual_pause_us(h), backoff_us = longest_backoff_us(s);
-  bool has_pace = h->samples == ENOUGH_SAMPLES && usual_us > backoff_us + TURNAROUND_US;
-  h->retries |= has_pace && s.pause_us < usual_us;
-  bool is_usual = has_pace && !h->retries && s.pause_us < h->shortest_pause_us * 3 / 2 + TURNAROUND_US;
-  return s.has_server && (s.pause_us > backoff_us + LONG_PAUSE_US || is_usual);
+  bool is_paced = has_pace(h, longest_retry_us(s));
+  h->retries |= is_paced && s.pause_us < usual_pause_us(h);
+  bool is_usual = is_paced && !h->retries && is_usual_pause(h, s);
+  return s.has_server && (s.pause_us > longest_retry_us(s) + LONG_PAUSE_US || is_usual);
 }
 
 static bool looks_like_new_call(const struct habits *h, struct succession s) {
   return h->keeps_sessions && (h->repeats || !s.is_identical) && s.pause_us >= usual_pause_us(h);
 }
 
-enum successor habits_judge(struct habits *h, struct succession s) {
+// A missing afterClusterTime proves a new session object only if the application ever sends one. Until then, an immediate
+// successor in a slow application is more probably a retry, although a timer can begin a new call at any moment.
+static enum successor judge_without_cluster_time(const struct habits *h, struct succession s) {
+  if (h->keeps_sessions || h->is_causal || h->gives_up) return SUCCESSOR_NEW_CALL;
+  if (s.has_server && s.pause_us < longest_retry_us(s) && has_pace(h, longest_retry_us(s))) return SUCCESSOR_AMBIGUOUS;
+  return SUCCESSOR_NEW_SESSION;
+}
+
+enum successor habits_judge_transaction(struct habits *h, struct succession s) {
+  h->is_causal |= s.is_causal;
   if (can_only_be_retry(h, s)) return SUCCESSOR_RETRY;
-  if (has_other_owner(h, s) || follows_pause(h, s)) return SUCCESSOR_NEW_CALL;
+  if (follows_pause(h, s)) {
+    h->gives_up = true;
+    return SUCCESSOR_NEW_CALL;
+  }
+  if (has_other_owner(h, s)) return judge_without_cluster_time(h, s);
   return looks_like_new_call(h, s) ? SUCCESSOR_AMBIGUOUS : SUCCESSOR_UNDECIDED;
+}
+
+// --- reads ---
+
+// A driver retries a read without a backoff. If the application has not repeated a read yet, it may still do so after an error.
+static bool comes_before_next_read(const struct habits *h, struct succession s) {
+  return (!s.has_server || s.pause_us < READ_RETRY_US) && (!h->repeats || s.pause_us < usual_pause_us(h));
+}
+
+enum successor habits_judge_read(struct habits *h, struct succession s) {
+  bool is_paced = has_pace(h, READ_RETRY_US);
+  if (h->retries) return SUCCESSOR_RETRY;
+  if (comes_before_next_read(h, s)) {
+    h->retries = is_paced && s.pause_us < TURNAROUND_US;
+    return SUCCESSOR_RETRY;
+  }
+  return is_paced && s.has_server && is_usual_pause(h, s) ? SUCCESSOR_NEW_CALL : SUCCESSOR_AMBIGUOUS;
 }

@@ -1,11 +1,11 @@
-// Tells a transaction's retry from the application's next call on the same session. It learns what a new call looks like from
-// the transactions that follow a commit, because those cannot be retries. No function yields.
+// Tells the retry of a transaction or a read from the application's next call on the same session. It learns what a new call
+// looks like from those that follow a success, because they cannot be retries. No function yields.
 #ifndef SHARDLET_CLI_WATCH_REPORT_CALLS_HABITS_H
 #define SHARDLET_CLI_WATCH_REPORT_CALLS_HABITS_H
 
 #include <stdint.h>
 
-// How a transaction follows the previous one of its session.
+// How a transaction or a read follows the previous one of its session.
 struct succession {
   int64_t pause_us;
   uint32_t attempts;     // those of the previous call
@@ -15,26 +15,31 @@ struct succession {
   bool has_server;       // the driver did not have to look for a server during the pause
 };
 
-// What one application has done after its commits. A zeroed value knows nothing.
+// What one application has done after its commits, or after its successful reads. A zeroed value knows nothing.
 struct habits {
   int64_t shortest_pause_us;
   int samples;           // the number of such successions, up to a small limit
   bool keeps_sessions;   // one was causal
   bool repeats;          // one was identical
   bool repeats_promptly; // one was identical, and as quick as a retry
-  bool retries;          // a transaction has followed a failed one sooner than the shortest pause
+  bool retries;          // a call has followed a failed one sooner than the shortest pause
+  bool is_causal;        // a transaction has followed a failed one with afterClusterTime
+  bool gives_up;         // a transaction has followed a failed one too late for a retry
 };
 
 enum successor {
   SUCCESSOR_RETRY,
   SUCCESSOR_NEW_CALL,
-  SUCCESSOR_UNDECIDED, // nothing speaks against a retry
-  SUCCESSOR_AMBIGUOUS, // the same, but the application's new calls look just like it
+  SUCCESSOR_NEW_SESSION, // a new call, unless the application has turned causal consistency off
+  SUCCESSOR_UNDECIDED,   // nothing speaks against a retry
+  SUCCESSOR_AMBIGUOUS,   // the same, but the application's new calls look just like it
 };
 
-// Learns from a transaction that follows a commit.
+// Learns from a transaction that follows a commit, or from a read that repeats a successful one.
 void habits_learn(struct habits *h, struct succession s);
 // Judges a transaction that follows a transient error.
-enum successor habits_judge(struct habits *h, struct succession s);
+enum successor habits_judge_transaction(struct habits *h, struct succession s);
+// Judges an identical read that follows a reply with an error, which a driver retries unless retryReads is false.
+enum successor habits_judge_read(struct habits *h, struct succession s);
 
 #endif

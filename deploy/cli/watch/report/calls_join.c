@@ -46,7 +46,7 @@ struct call_joiner {
   struct open_call broken[MAX_BROKEN_STREAMS];
   size_t n_broken;
   bool lacks_deadline[CALLS_MAX_APPLICATIONS + 1]; // the application's latest write had no maxTimeMS
-  struct habits habits[CALLS_MAX_APPLICATIONS + 1];
+  struct habits transaction_habits[CALLS_MAX_APPLICATIONS + 1], read_habits[CALLS_MAX_APPLICATIONS + 1];
 };
 
 struct call_joiner *call_joiner_new(struct arena *a, call_receiver *receive, void *ctx) {
@@ -166,6 +166,15 @@ static bool has_same_number(const struct open_call *c, const struct call_attempt
   return a->flags & c->last.flags & ATTEMPT_HAS_NUMBER && a->txn_number == c->last.txn_number;
 }
 
+static struct succession succession_of(const struct open_call *c, const struct call_attempt *a) {
+  return (struct succession){.pause_us = a->start_us - c->call.end_us,
+                             .attempts = c->call.attempts,
+                             .is_identical = a->subject == c->first.subject,
+                             .is_causal = (a->flags & ATTEMPT_RESUMES) != 0,
+                             .has_cluster_time = c->has_cluster_time,
+                             .has_server = c->has_server};
+}
+
 // A call with a later deadline is another call.
 static bool repeats_command(const struct open_call *c, const struct call_attempt *a) {
   return a->subject == c->first.subject && a->start_us - c->call.end_us < RETRY_US &&
@@ -189,13 +198,19 @@ static bool has_later_deadline(const struct call_attempt *last, const struct cal
          a->start_us + a->max_time_ms * 1000L > last->start_us + last->max_time_ms * 1000L + AT_ONCE_US;
 }
 
-static bool retries_read(const struct call_joiner *j, const struct open_call *c, const struct call_attempt *a) {
+static bool are_reads(const struct call_attempt *last, const struct call_attempt *a) {
+  return a->kind == ATTEMPT_READ && last->kind == ATTEMPT_READ && !((a->flags | last->flags) & ATTEMPT_IN_TRANSACTION);
+}
+
+static bool retries_read(struct call_joiner *j, struct open_call *c, const struct call_attempt *a) {
   const struct call_attempt *last = &c->last;
-  if (a->kind != ATTEMPT_READ || last->kind != ATTEMPT_READ || (a->flags | last->flags) & ATTEMPT_IN_TRANSACTION)
-    return false;
   bool is_retriable = last->flags & ATTEMPT_RETRIABLE || (met_network_error(last) && !is_barely_seen(last));
-  return is_retriable && repeats_command(c, a) && !has_later_deadline(last, a) &&
-         (c->call.attempts == 1 || retries_again(j, c, a));
+  if (!are_reads(last, a) || !is_retriable || !repeats_command(c, a) || has_later_deadline(last, a)) return false;
+  if (c->call.attempts > 1) return retries_again(j, c, a);
+  if (last->flags & NETWORK_ERROR) return true; // A new call would not get this session from the driver's pool.
+  enum successor successor = habits_judge_read(&j->read_habits[a->application], succession_of(c, a));
+  c->call.may_hide_failure = successor == SUCCESSOR_AMBIGUOUS;
+  return successor != SUCCESSOR_NEW_CALL;
 }
 
 // A driver adds the label to a network error itself, unless it has met that error in a commit. That includes a timeout, because
@@ -211,17 +226,12 @@ static bool begins_alike(const struct open_call *c, const struct call_attempt *a
   return (uint32_t)a->subject == (uint32_t)c->first.subject && a->start_us - c->call.end_us < RETRY_US;
 }
 
-static struct succession succession_of(const struct open_call *c, const struct call_attempt *a) {
-  return (struct succession){.pause_us = a->start_us - c->call.end_us,
-                             .attempts = c->call.attempts,
-                             .is_identical = a->subject == c->first.subject,
-                             .is_causal = (a->flags & ATTEMPT_RESUMES) != 0,
-                             .has_cluster_time = c->has_cluster_time,
-                             .has_server = c->has_server};
-}
-
-static bool follows_commit(const struct open_call *c, const struct call_attempt *a) {
-  return a->flags & ATTEMPT_STARTS_TRANSACTION && c->last.kind == ATTEMPT_COMMIT && !attempt_has_failed(&c->last);
+static void learn_habits(struct call_joiner *j, const struct open_call *c, const struct call_attempt *a) {
+  if (attempt_has_failed(&c->last)) return;
+  if (a->flags & ATTEMPT_STARTS_TRANSACTION && c->last.kind == ATTEMPT_COMMIT)
+    habits_learn(&j->transaction_habits[a->application], succession_of(c, a));
+  else if (are_reads(&c->last, a) && a->subject == c->last.subject)
+    habits_learn(&j->read_habits[a->application], succession_of(c, a));
 }
 
 // In two cases, nothing shows whether the driver has retried. The start of the next transaction may have reached no daemon. And
@@ -232,8 +242,9 @@ static bool retries_transaction(struct habits *habits, struct open_call *c, cons
   bool is_next = a->flags & ATTEMPT_STARTS_TRANSACTION && a->txn_number <= c->last.txn_number + 1;
   // If the run has begun during the transaction, its first command is unknown.
   if (is_next && !begins_alike(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
-  enum successor successor = is_next ? habits_judge(habits, succession_of(c, a)) : SUCCESSOR_UNDECIDED;
-  if (successor == SUCCESSOR_RETRY || successor == SUCCESSOR_NEW_CALL) return successor == SUCCESSOR_RETRY;
+  enum successor successor = is_next ? habits_judge_transaction(habits, succession_of(c, a)) : SUCCESSOR_UNDECIDED;
+  c->call.may_have_retry = successor == SUCCESSOR_NEW_SESSION && !(c->last.flags & ATTEMPT_OWN_ERROR);
+  if (successor != SUCCESSOR_UNDECIDED && successor != SUCCESSOR_AMBIGUOUS) return successor == SUCCESSOR_RETRY;
   bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
   bool may_lack_label = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time;
   bool is_ambiguous = successor == SUCCESSOR_AMBIGUOUS || (may_lack_label && habits->repeats);
@@ -345,8 +356,8 @@ void call_joiner_add(struct call_joiner *j, const struct call_attempt *attempt) 
   s->has_stream = a.session && a.flags & ATTEMPT_OF_STREAM;
   if (a.kind == ATTEMPT_WRITE) j->lacks_deadline[a.application] = !a.max_time_ms;
   bool may_continue = a.session && s->has_call, has_number = may_continue && has_same_number(c, &a);
-  struct habits *habits = &j->habits[a.application];
-  if (may_continue && follows_commit(c, &a)) habits_learn(habits, succession_of(c, &a));
+  struct habits *habits = &j->transaction_habits[a.application];
+  if (may_continue) learn_habits(j, c, &a);
   if (a.flags & (ATTEMPT_OF_STREAM | ATTEMPT_AWAITS)) {
     close_session_call(j, s, true);
     add_stream_attempt(j, &a);

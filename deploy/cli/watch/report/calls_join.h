@@ -2,11 +2,11 @@
 //
 //   A retryable write or a commit   has the same session and txnNumber.
 //   A retryable read                has the same session and an identical command, directly after an error that drivers
-//                                   retry. Drivers retry once, unless a deadline such as timeoutMS leaves them time.
+//                                   retry. Drivers retry once, unless a deadline such as timeoutMS leaves them time. The
+//                                   application's habits can show that it has turned retries off (calls_habits.h).
 //   A transaction                   is one call with all its statements. The session's next transaction continues the call
 //                                   if the last one ended with TransientTransactionError, and both begin with the same kind of
-//                                   command on the same collection. It does not if the application's habits show a new call
-//                                   (calls_habits.h).
+//                                   command on the same collection. It does not if the habits show a new call.
 //   A change stream                 resumes on the same namespace after a resumable error. Drivers use a new session for that.
 //
 // Each getMore is a call of its own. That of a change stream counts as one call for each event, and as none if it has no event.
@@ -44,7 +44,8 @@ struct joined_call {
   uint8_t kind;    // an enum call_kind, which is CALL_ANY for other commands
   bool has_result; // a success of its kind; false if a change stream has delivered no event
   bool in_doubt;
-  bool may_hide_failure; // a transaction that followed its error may have been a retry or a new call
+  bool may_hide_failure; // an attempt that followed its error may have been a retry or a new call
+  bool may_have_retry;   // it counts as failed, but its session's next call may have been a retry
   bool is_retryable;     // a driver may send its last attempt again after a network error
 };
 

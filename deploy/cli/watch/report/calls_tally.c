@@ -212,8 +212,15 @@ static void count_call(struct call_tally *t, const struct joined_call *call) {
 void call_tally_add(void *tally, const struct joined_call *call) {
   struct call_tally *t = tally;
   if (call->may_hide_failure)
+    call_tally_gap_of(
+        t, call->application, call->start_us, call->end_us,
+        call->kind == CALL_READS
+            ? "repeated a read after an error, so a failure is missing if it has retryReads=false."
+            : "sent a transaction that may have been a retry or a new call, so a failure may be missing.");
+  if (call->may_have_retry)
     call_tally_gap_of(t, call->application, call->start_us, call->end_us,
-                      "sent a transaction that may have been a retry or a new call, so a failure may be missing.");
+                      "has a transaction that counts as failed, but it may have been retried in a new session or "
+                      "without causal consistency.");
   if (call->outcome == CALL_LOST && call->is_retryable)
     ARENA_PUSH(t->arena, t->lost, t->n_lost, t->lost_capacity, *call);
   else

@@ -5,6 +5,7 @@ import { MongoClient } from 'mongodb';
 import '../../../support/runner/driver-hang.cjs';
 
 const PAUSE_MS = 150, BEAT_MS = 20, log = [], clients = [];
+const OWN_ERRORS = [11000, 112]; // DuplicateKey and WriteConflict
 
 // On a busy machine, this process can stand still, which no daemon sees.
 let beatAt, standstillMs = 0, lostMs = 0;
@@ -36,7 +37,7 @@ async function repeat(state, calls) {
   for (let i = 0; !fs.existsSync('ending'); i++) {
     const [kind, call, pauseMs = PAUSE_MS] = calls[i % calls.length], start = Date.now();
     state.sent = [];
-    const error = await call(state).then(() => undefined, failure => failure.code === 11000 ? 'own' : failure.codeName ?? failure.name);
+    const error = await call(state).then(() => undefined, failure => OWN_ERRORS.includes(failure.code) ? 'own' : failure.codeName ?? failure.name);
     log.push({ app: state.app, kind, start, end: Date.now(), clock: beat(), error, attempts: attemptsOf(state.sent), ms: state.sent.length && state.endedAt - state.sentAt });
     await sleep(pauseMs);
   }
@@ -70,7 +71,7 @@ async function follow({ app, client }, writersEnd) {
 }
 
 const insert = ['writes', ({ orders }) => orders.insertOne({})], find = ['reads', ({ orders }) => orders.findOne({ _id: 1 })];
-const transaction = ['writes', ({ client, orders }) => client.withSession(session => session.withTransaction(async () => {
+const transaction = options => ['writes', ({ client, orders }) => client.withSession(options, session => session.withTransaction(async () => {
   await orders.findOne({ _id: 1, n: { $ne: -Date.now() } }, { session }); // A retry has other arguments.
   await orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
 }))];
@@ -90,7 +91,9 @@ const applications = [
   ]],
   ['maxTimeMS-socketTimeoutMS', { socketTimeoutMS: 1500 }, [['reads', ({ orders }) => orders.findOne({ _id: 1 }, { maxTimeMS: 1500 })]]],
   ['retryWrites', { retryWrites: false }, [insert]],
-  ['withTransaction', {}, [transaction]],
+  ['retryReads', { retryReads: false }, [find]],
+  ['withTransaction', {}, [transaction({})]],
+  ['causalConsistency', {}, [transaction({ causalConsistency: false })]],
   ['givesUp', {}, [hastyTry, singleTry]],
   ['duplicate', {}, [['writes', ({ orders }) => orders.insertOne({ _id: 1 })]]],
 ].map(([name, options, calls]) => [connect(name, options), calls]);

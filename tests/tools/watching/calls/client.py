@@ -7,9 +7,10 @@ import time
 
 import pymongo
 from pymongo import monitoring
-from pymongo.errors import DuplicateKeyError, PyMongoError
+from pymongo.errors import PyMongoError
 
 PAUSE_S, BEAT_MS = 0.15, 20
+OWN_ERRORS = (11000, 112)  # DuplicateKey and WriteConflict
 log = []
 closing = threading.Event()
 
@@ -72,7 +73,7 @@ class Application(monitoring.CommandListener):
             try:
                 call(self)
             except PyMongoError as error:
-                entry["error"] = "own" if isinstance(error, DuplicateKeyError) else type(error).__name__
+                entry["error"] = "own" if getattr(error, "code", None) in OWN_ERRORS else type(error).__name__
             log.append({**entry, "end": now(), "clock": clock.beat(), "attempts": self.attempts(), "ms": self.ended_at - self.sent_at if self.sent else 0})
             i += 1
             time.sleep(PAUSE_S)
@@ -137,6 +138,7 @@ applications = [
     Application("timeoutMS", [insert, find, find], timeoutMS=2000),
     Application("maxTimeMS-socketTimeoutMS", [("reads", lambda x: x.orders.find_one({"_id": 1}, max_time_ms=1500))], socketTimeoutMS=1500),
     Application("retryWrites", [insert], retryWrites=False),
+    Application("retryReads", [find], retryReads=False),
     Application("withTransaction", [("writes", transact)]),
     Application("withTransaction-timeoutMS", [("writes", transact)], timeoutMS=1500),
 ]

@@ -35,21 +35,31 @@ function* compareCounts(where, figures, certain, possible, errorMs) {
   if (figures.inDoubt > figures.failed + figures.unfinished) yield `${where}: more writes are in doubt than have failed.`;
 }
 
+/** Returns the calls that the report may count, which includes the mistakes that its gaps admit. */
+function possibleCalls(calls, seen, gaps) {
+  const doubts = gaps.filter(gap => gap.text.includes('counts as failed'));
+  return calls.flatMap((call, i) => {
+    // If a read has failed because its retry reached no daemon, the next read can look like that retry.
+    if (call.kind === 'reads' && hasFailed(call) && call.attempts === 1 && !seen.includes(call)) return { ...call, end: (calls[i + 1] ?? call).end, attempts: 2 };
+    const retries = doubts.some(gap => overlaps(call, gap, TICK_MS)) ? Math.max(call.attempts - 1, 0) : 0;
+    return [call, ...Array(retries).fill({ ...call, error: 'retried' })];
+  });
+}
+
 /** Returns a sentence for each disagreement. Only the calls that overlap one of the report's gaps may be missing. */
 export function* disagreements(report, log) {
   for (const [app, calls] of Map.groupBy(log, call => call.app)) {
     const figuresIn = place => place.applications.find(one => one.app === app), total = figuresIn(report);
-    const seen = calls.filter(call => !report.gaps.some(gap => overlaps(call, gap, NOTICE_MS))), errorMs = ERROR_MS + calls[0].standstillMs;
+    const gaps = report.gaps.filter(({ text }) => !/^(node|python)-/.test(text) || text.startsWith(`${app} `));
+    const seen = calls.filter(call => !gaps.some(gap => overlaps(call, gap, NOTICE_MS))), errorMs = ERROR_MS + calls[0].standstillMs;
     if (!total) {
       if (seen.length) yield `${app} is missing.`;
       continue;
     }
-    // If a read has failed because its retry reached no daemon, the next read can look like that retry.
-    const possible = calls.map((call, i) => call.kind === 'reads' && hasFailed(call) && call.attempts === 1 && !seen.includes(call)
-      ? { ...call, end: (calls[i + 1] ?? call).end, attempts: 2 } : call);
+    const possible = possibleCalls(calls, seen, gaps);
     yield* compareCounts(app, total, seen, possible, errorMs);
     for (const kind of ['reads', 'writes', 'events'].filter(one => calls.some(call => call.kind === one))) {
-      const observed = calls.filter(call => !report.gaps.some(gap => overlaps(call, gap, 0))), reported = total.silentMs[kind] ?? 0;
+      const observed = calls.filter(call => !gaps.some(gap => overlaps(call, gap, 0))), reported = total.silentMs[kind] ?? 0;
       const least = longestSilence(calls.map(call => ({ ...call, end: call.clock })), kind), most = longestSilence(observed, kind, [report.start, report.start + report.ms]);
       if (reported < least - errorMs || reported > most + errorMs) yield `${app}: ${kind} were silent for ${reported} ms, but the log has ${least} to ${most}.`;
     }

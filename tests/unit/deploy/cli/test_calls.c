@@ -99,6 +99,38 @@ static void test_a_read_is_retried_once_with_an_identical_command(void **state) 
   EXPECT("calls=2,failed=1,retried=1,ms=30", failure, AT(20, 30, READ, ATTEMPT_RETRIABLE, STEP_DOWN), success);
 }
 
+// Repeats a read of 10 ms after each pause. A negative pause follows the error `code`.
+static const char *polled(int32_t code, const int64_t *pauses_ms, size_t n) {
+  begin();
+  for (int64_t i = 0, ms = 0; i <= (int64_t)n; i++) {
+    bool fails = i < (int64_t)n && pauses_ms[i] < 0;
+    call_joiner_add(joiner, (struct call_attempt[]){
+                                AT(ms, ms + 10, READ, fails ? ATTEMPT_RETRIABLE : 0, .code = fails ? code : 0)});
+    if (i < (int64_t)n) ms += 10 + llabs(pauses_ms[i]);
+  }
+  struct call_figures total = measure(END_MS, NULL, 0).total;
+  return with_item(counts(&total), tally->n_gaps ? "gap" : NULL);
+}
+
+#define NUMBERS(...) (const int64_t[]){__VA_ARGS__}, ROWS(((const int64_t[]){__VA_ARGS__}))
+
+static void test_a_read_after_the_usual_pause_is_no_retry(void **state) {
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -150)), "calls=5,failed=1,ms=10");
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -1)), "calls=4,retried=1,ms=21");
+  // The driver has shown that it retries, so it is merely late the second time.
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -1, 150, -150)), "calls=5,retried=2,ms=170");
+  assert_string_equal(polled(ERR_NotWritablePrimary, NUMBERS(900, 900, 900, -500)), "calls=4,retried=1,ms=520");
+}
+
+static void test_a_read_that_may_be_a_retry_or_the_next_one_is_a_gap(void **state) {
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(1, 1, 1, -1)), "calls=4,ms=21,gap");
+  assert_non_null(strstr(tally->gaps->text, "retryReads=false"));
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(-150)), "calls=1,ms=170,gap");
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -900)), "calls=4,ms=920,gap");
+  // The driver may have been looking for the next primary.
+  assert_string_equal(polled(ERR_NotWritablePrimary, NUMBERS(150, 150, 150, -150)), "calls=4,ms=170,gap");
+}
+
 static void test_timeoutms_allows_further_retries_until_its_deadline(void **state) {
   const struct call_attempt first = AT(0, 10, READ, ATTEMPT_RETRIABLE, STEP_DOWN, .max_time_ms = 2000);
   const struct call_attempt second = AT(500, 510, READ, ATTEMPT_RETRIABLE, STEP_DOWN, .max_time_ms = 1500);
@@ -167,8 +199,7 @@ static const char *paced(const int64_t *pauses_ms, size_t n) {
   return counts(&total);
 }
 
-#define EXPECT_PACED(expected, ...)                                                                                    \
-  assert_string_equal(paced((const int64_t[]){__VA_ARGS__}, ROWS(((const int64_t[]){__VA_ARGS__}))), expected)
+#define EXPECT_PACED(expected, ...) assert_string_equal(paced(NUMBERS(__VA_ARGS__)), expected)
 
 static void test_a_transaction_after_a_pause_is_no_retry(void **state) {
   EXPECT_PACED("calls=2,failed=1,ms=10", -2000);
@@ -220,6 +251,32 @@ static void test_a_transaction_in_a_new_session_object_is_no_retry(void **state)
   EXPECT("calls=2,ms=2010", AT(0, 5, WRITE, FIRST), AT(5, 10, COMMIT, STATEMENT),
          AT(2000, 2010, WRITE, FIRST | ATTEMPT_DROPPED, .txn_number = 1), AT(4000, 4005, WRITE, FIRST, .txn_number = 2),
          AT(4005, 4010, COMMIT, STATEMENT, .txn_number = 2));
+}
+
+// Like paced(), but each transaction has other arguments, and only the one at the position `causal` has afterClusterTime.
+static const char *without_cluster_time(int64_t causal, const int64_t *pauses_ms, size_t n) {
+  begin();
+  for (int64_t i = 0, ms = 0; i <= (int64_t)n; i++) {
+    bool fails = i < (int64_t)n && pauses_ms[i] < 0;
+    struct call_attempt first =
+        AT(ms, ms + 5, WRITE, i == causal ? CAUSAL : FIRST, .txn_number = i, .subject = (uint64_t)i << 32);
+    struct call_attempt commit = AT(ms + 5, ms + 10, COMMIT, STATEMENT | (fails ? ATTEMPT_TRANSIENT : 0),
+                                    .txn_number = i, .code = fails ? ERR_NoSuchTransaction : 0);
+    call_joiner_add(joiner, &first);
+    call_joiner_add(joiner, &commit);
+    if (i < (int64_t)n) ms += 10 + llabs(pauses_ms[i]);
+  }
+  struct call_figures total = measure(END_MS, NULL, 0).total;
+  return with_item(counts(&total), tally->n_gaps ? "gap" : NULL);
+}
+
+static void test_a_transaction_may_be_retried_without_causal_consistency(void **state) {
+  assert_string_equal(without_cluster_time(-1, NUMBERS(100, 100, 100, -2)), "calls=4,ms=22,gap");
+  assert_string_equal(without_cluster_time(-1, NUMBERS(1, 1, 1, -2)), "calls=5,failed=1,ms=10,gap");
+  assert_non_null(strstr(tally->gaps->text, "counts as failed"));
+  // These applications have shown that they give up, or that their retries have afterClusterTime.
+  assert_string_equal(without_cluster_time(-1, NUMBERS(100, 100, 100, -100, -2)), "calls=6,failed=2,ms=10");
+  assert_string_equal(without_cluster_time(4, NUMBERS(100, 100, 100, -2, 100, -2)), "calls=6,failed=1,retried=1,ms=22");
 }
 
 static void test_arguments_that_only_a_retry_repeats_show_it(void **state) {
@@ -404,7 +461,8 @@ static void test_a_call_fails_with_its_daemon_unless_it_may_have_gone_on(void **
   const struct call_attempt abort = AT(1000, 1010, ABORT, STATEMENT);
   EXPECT("calls=1,retried=1,ms=1030", statement, abort, AT(1020, 1030, READ, CAUSAL, .txn_number = 1));
   EXPECT("calls=2,ms=1010", statement, abort, AT(1200, 1210, READ, CAUSAL, .txn_number = 1));
-  EXPECT("calls=2,failed=1,ms=1010", statement, abort, AT(1200, 1210, READ, FIRST, .txn_number = 1));
+  EXPECT("calls=2,failed=1,ms=1010", statement, abort, AT(1200, 1210, READ, FIRST, .txn_number = 1),
+         AT(1210, 1220, COMMIT, STATEMENT, .txn_number = 1));
   assert_string_equal(after_loss(NUMBERED, true, soon), "calls=2,failed=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, late), "calls=2,unfinished=1,ms=900");
   assert_string_equal(after_loss(NUMBERED, true, AT(2000, 2001, READ, 0, .session = 2)), "calls=2,unfinished=1,ms=900");
@@ -543,12 +601,15 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_a_retryable_write_has_the_same_session_and_number),
       cmocka_unit_test(test_a_read_is_retried_once_with_an_identical_command),
+      cmocka_unit_test(test_a_read_after_the_usual_pause_is_no_retry),
+      cmocka_unit_test(test_a_read_that_may_be_a_retry_or_the_next_one_is_a_gap),
       cmocka_unit_test(test_timeoutms_allows_further_retries_until_its_deadline),
       cmocka_unit_test(test_a_go_query_does_not_show_its_deadline),
       cmocka_unit_test(test_a_transaction_is_one_call_with_its_retries),
       cmocka_unit_test(test_a_transaction_after_a_pause_is_no_retry),
       cmocka_unit_test(test_a_retry_that_looks_like_the_next_call_is_a_gap),
       cmocka_unit_test(test_a_transaction_in_a_new_session_object_is_no_retry),
+      cmocka_unit_test(test_a_transaction_may_be_retried_without_causal_consistency),
       cmocka_unit_test(test_arguments_that_only_a_retry_repeats_show_it),
       cmocka_unit_test(test_a_transaction_is_retried_after_the_deadline_of_a_statement),
       cmocka_unit_test(test_a_transaction_that_ends_after_a_read_is_a_write),
