@@ -1,9 +1,11 @@
-// Rule V9 of shardd/metadata/version_check.h: the reads of a primary that does not know of its successor.
+// The reads of a primary that is being replaced. V9 is a rule of shardd/metadata/version_check.h.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Timestamp } from 'mongodb';
 import { Cluster } from '../../support/manual-cluster.mjs';
+import { whilePaused } from '../../support/replica-set.mjs';
 import { clientOf } from '../../support/requests.mjs';
-import { untilNoError } from '../../support/wait.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
 import { parameters, primaryAmong, startSet } from '../rollbacks/set.mjs';
 
 test('V9: a deposed primary does not serve a range that has migrated to its successor', async t => {
@@ -40,4 +42,22 @@ test('V9: a deposed primary does not serve a range that has migrated to its succ
   const reply = await former.send({ ...read, maxTimeMS: 1000 });
   assert.equal(reply.code, 50, JSON.stringify(reply));
   assert.ok((await former.run({ hello: 1 })).isWritablePrimary);
+});
+
+test('a majority read fails if its primary steps down before it has confirmed its role', async t => {
+  const cluster = new Cluster({ argv: parameters({ enableTestCommands: 1 }) });
+  t.after(() => cluster.stop());
+  const set = await startSet(cluster, { settings: { rollbacks: 0 } }), former = clientOf({ host: set.primary.hostPort });
+  const { $clusterTime } = await former.run({ insert: 'c', documents: [{ _id: 1 }], writeConcern: { w: 3 }, $db: 'd' });
+  const clusterTime = new Timestamp({ t: $clusterTime.clusterTime.t + 60, i: 1 });
+  let reply;
+  await whilePaused(set.others, async () => {
+    // No entry has this time yet, so the read waits between its admission and the confirmation.
+    const readConcern = { level: 'majority', afterClusterTime: clusterTime };
+    reply = former.send({ find: 'c', readConcern, $clusterTime: { ...$clusterTime, clusterTime }, $db: 'd' });
+    await until(async () => (await former.run({ currentOp: 1, 'command.find': 'c' })).inprog.length, 'the read');
+    await former.run({ replSetStepDown: 600, secondaryCatchUpPeriodSecs: 0, force: true });
+  });
+  await untilNoError(() => clientOf({ host: set.others[0].hostPort }).run({ replSetStepUp: 1 }));
+  assert.equal((await reply).codeName, 'NotWritablePrimary', JSON.stringify(await reply));
 });
