@@ -66,8 +66,9 @@ async function play(t, { uri, selection }, faults, clients) {
 test('the report joins the retries of each kind of call', async t => {
   const { uri } = await startWithoutLauncher(t, {}), { host } = new URL(uri), steps = path.join(work, 'steps');
   const drop = { closeConnection: true }, failures = [
-    ['insert', 'node-default', drop], ['find', 'node-default', drop], ['update', 'node-withTransaction', drop],
-    ['commitTransaction', 'node-withTransaction', drop], ['getMore', 'node-stream', drop], ['insert', 'node-retryWrites', drop],
+    ['insert', 'node-default', drop], ['find', 'node-default', drop], ['getMore', 'node-stream', drop], ['insert', 'node-retryWrites', drop],
+    // In the other order, both failures could hit one call, which would count as retried even without the rule for commits.
+    ['commitTransaction', 'node-withTransaction', drop], ['update', 'node-withTransaction', drop],
     // After a network error, the driver would discard the session, and the next transaction could not look like a retry.
     ['update', 'node-givesUp', { errorCode: 24 }, 2], ['update', 'node-withTransaction', { errorCode: 24 }],
     ['update', 'node-causalConsistency', { errorCode: 24 }], ['find', 'node-retryReads', { errorCode: 6 }],
@@ -84,7 +85,7 @@ test('the report joins the retries of each kind of call', async t => {
   const script = `: >${steps}; while [ -e ${steps} ]; do sleep 0.1; done; shardlet stall sh1 --for 2s; sleep 2.5`;
   const [{ report }] = await Promise.all([play(t, { uri, selection: ['--uri', uri] }, script, Object.keys(CLIENTS)), causeFailures()]);
   const of = name => report.applications.find(({ app }) => app === `node-${name}`);
-  assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 1 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
+  assert.ok(of('default').retried >= 2 && of('withTransaction').retried >= 2 && of('stream').retried >= 1 && of('retryWrites').failed >= 1);
   assert.ok(of('givesUp').failed >= 2);
   // On a busy machine, the pause can differ from the usual one. The report must then admit its doubt.
   const hasGap = name => report.gaps.some(({ text }) => text.startsWith(`node-${name} `));
