@@ -37,7 +37,14 @@ static bool has_pace(const struct habits *h, int64_t retry_us) {
 }
 
 static bool is_usual_pause(const struct habits *h, struct succession s) {
-  return s.pause_us >= usual_pause_us(h) && s.pause_us < h->shortest_pause_us * 3 / 2 + TURNAROUND_US;
+  return s.has_server && s.pause_us >= usual_pause_us(h) && s.pause_us < h->shortest_pause_us * 3 / 2 + TURNAROUND_US;
+}
+
+// A client that stands still can delay one retry by just the usual pause, but hardly two.
+static enum successor judge_usual_pause(struct habits *h) {
+  bool is_first = !h->gives_up;
+  h->gives_up = true;
+  return is_first ? SUCCESSOR_LIKELY_NEW_CALL : SUCCESSOR_NEW_CALL;
 }
 
 // --- transactions ---
@@ -55,13 +62,12 @@ static bool has_other_owner(const struct habits *h, struct succession s) {
   return s.has_cluster_time && !s.is_causal && (h->repeats_promptly || !repeats_promptly(s));
 }
 
-// Returns true if the transaction comes too late for a retry. A busy client or an application's own backoff can cause a
-// delay too, so one of less than a second counts only if it is the usual pause, and the application has never retried sooner.
-static bool follows_pause(struct habits *h, struct succession s) {
+// A busy client or an application's own backoff can delay a retry, so the usual pause counts only if the application has
+// never retried sooner.
+static bool follows_usual_pause(struct habits *h, struct succession s) {
   bool is_paced = has_pace(h, longest_retry_us(s));
   h->retries |= is_paced && s.pause_us < usual_pause_us(h);
-  bool is_usual = is_paced && !h->retries && is_usual_pause(h, s);
-  return s.has_server && (s.pause_us > longest_retry_us(s) + LONG_PAUSE_US || is_usual);
+  return is_paced && !h->retries && is_usual_pause(h, s);
 }
 
 static bool looks_like_new_call(const struct habits *h, struct succession s) {
@@ -70,20 +76,19 @@ static bool looks_like_new_call(const struct habits *h, struct succession s) {
 
 // A missing afterClusterTime proves a new session object only if the application ever sends one. Until then, an immediate
 // successor in a slow application is more probably a retry, although a timer can begin a new call at any moment.
-static enum successor judge_without_cluster_time(const struct habits *h, struct succession s) {
-  if (h->keeps_sessions || h->is_causal || h->gives_up) return SUCCESSOR_NEW_CALL;
-  if (s.has_server && s.pause_us < longest_retry_us(s) && has_pace(h, longest_retry_us(s))) return SUCCESSOR_AMBIGUOUS;
-  return SUCCESSOR_NEW_SESSION;
+static enum successor judge_without_cluster_time(struct habits *h, struct succession s) {
+  if (h->keeps_sessions || h->is_causal) return SUCCESSOR_NEW_CALL;
+  if (follows_usual_pause(h, s)) return judge_usual_pause(h);
+  bool is_immediate = s.has_server && s.pause_us < longest_retry_us(s) && has_pace(h, longest_retry_us(s));
+  return is_immediate && !h->gives_up ? SUCCESSOR_AMBIGUOUS : SUCCESSOR_LIKELY_NEW_CALL;
 }
 
 enum successor habits_judge_transaction(struct habits *h, struct succession s) {
   h->is_causal |= s.is_causal;
   if (can_only_be_retry(h, s)) return SUCCESSOR_RETRY;
-  if (follows_pause(h, s)) {
-    h->gives_up = true;
-    return SUCCESSOR_NEW_CALL;
-  }
+  if (s.has_server && s.pause_us > longest_retry_us(s) + LONG_PAUSE_US) return SUCCESSOR_NEW_CALL;
   if (has_other_owner(h, s)) return judge_without_cluster_time(h, s);
+  if (follows_usual_pause(h, s)) return judge_usual_pause(h);
   return looks_like_new_call(h, s) ? SUCCESSOR_AMBIGUOUS : SUCCESSOR_UNDECIDED;
 }
 
@@ -101,5 +106,5 @@ enum successor habits_judge_read(struct habits *h, struct succession s) {
     h->retries = is_paced && s.pause_us < TURNAROUND_US;
     return SUCCESSOR_RETRY;
   }
-  return is_paced && s.has_server && is_usual_pause(h, s) ? SUCCESSOR_NEW_CALL : SUCCESSOR_AMBIGUOUS;
+  return is_paced && is_usual_pause(h, s) ? judge_usual_pause(h) : SUCCESSOR_AMBIGUOUS;
 }

@@ -24,15 +24,15 @@ struct habits {
   bool repeats_promptly; // one was identical, and as quick as a retry
   bool retries;          // a call has followed a failed one sooner than the shortest pause
   bool is_causal;        // a transaction has followed a failed one with afterClusterTime
-  bool gives_up;         // a transaction has followed a failed one too late for a retry
+  bool gives_up;         // a call has followed a failed one after the usual pause
 };
 
 enum successor {
   SUCCESSOR_RETRY,
   SUCCESSOR_NEW_CALL,
-  SUCCESSOR_NEW_SESSION, // a new call, unless the application has turned causal consistency off
-  SUCCESSOR_UNDECIDED,   // nothing speaks against a retry
-  SUCCESSOR_AMBIGUOUS,   // the same, but the application's new calls look just like it
+  SUCCESSOR_LIKELY_NEW_CALL, // only a late retry, or one without causal consistency, would look the same
+  SUCCESSOR_UNDECIDED,       // nothing speaks against a retry
+  SUCCESSOR_AMBIGUOUS,       // the same, but the application's new calls look just like it
 };
 
 // Learns from a transaction that follows a commit, or from a read that repeats a successful one.

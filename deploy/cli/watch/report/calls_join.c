@@ -210,7 +210,8 @@ static bool retries_read(struct call_joiner *j, struct open_call *c, const struc
   if (last->flags & NETWORK_ERROR) return true; // A new call would not get this session from the driver's pool.
   enum successor successor = habits_judge_read(&j->read_habits[a->application], succession_of(c, a));
   c->call.may_hide_failure = successor == SUCCESSOR_AMBIGUOUS;
-  return successor != SUCCESSOR_NEW_CALL;
+  c->call.may_have_retry = successor == SUCCESSOR_LIKELY_NEW_CALL;
+  return successor == SUCCESSOR_RETRY || successor == SUCCESSOR_AMBIGUOUS;
 }
 
 // A driver adds the label to a network error itself, unless it has met that error in a commit. That includes a timeout, because
@@ -243,7 +244,7 @@ static bool retries_transaction(struct habits *habits, struct open_call *c, cons
   // If the run has begun during the transaction, its first command is unknown.
   if (is_next && !begins_alike(c, a) && c->first.flags & ATTEMPT_STARTS_TRANSACTION) return false;
   enum successor successor = is_next ? habits_judge_transaction(habits, succession_of(c, a)) : SUCCESSOR_UNDECIDED;
-  c->call.may_have_retry = successor == SUCCESSOR_NEW_SESSION && !(c->last.flags & ATTEMPT_OWN_ERROR);
+  c->call.may_have_retry = successor == SUCCESSOR_LIKELY_NEW_CALL && !(c->last.flags & ATTEMPT_OWN_ERROR);
   if (successor != SUCCESSOR_UNDECIDED && successor != SUCCESSOR_AMBIGUOUS) return successor == SUCCESSOR_RETRY;
   bool is_late = c->last.flags & ATTEMPT_LOST && a->start_us - c->call.end_us >= TRACE_SLOW_US;
   bool may_lack_label = c->last.flags & ATTEMPT_DROPPED && !c->has_cluster_time;

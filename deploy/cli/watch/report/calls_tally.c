@@ -219,8 +219,7 @@ void call_tally_add(void *tally, const struct joined_call *call) {
             : "sent a transaction that may have been a retry or a new call, so a failure may be missing.");
   if (call->may_have_retry)
     call_tally_gap_of(t, call->application, call->start_us, call->end_us,
-                      "has a transaction that counts as failed, but it may have been retried in a new session or "
-                      "without causal consistency.");
+                      "has a call that counts as failed, although its session's next call may have been a retry.");
   if (call->outcome == CALL_LOST && call->is_retryable)
     ARENA_PUSH(t->arena, t->lost, t->n_lost, t->lost_capacity, *call);
   else

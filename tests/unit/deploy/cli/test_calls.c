@@ -115,7 +115,10 @@ static const char *polled(int32_t code, const int64_t *pauses_ms, size_t n) {
 #define NUMBERS(...) (const int64_t[]){__VA_ARGS__}, ROWS(((const int64_t[]){__VA_ARGS__}))
 
 static void test_a_read_after_the_usual_pause_is_no_retry(void **state) {
-  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -150)), "calls=5,failed=1,ms=10");
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -150)), "calls=5,failed=1,ms=10,gap");
+  // Only the first failure may be a coincidence.
+  assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -150, -150)), "calls=6,failed=2,ms=10,gap");
+  assert_int_equal(tally->gaps->end_ms - tally->gaps->start_ms, 10);
   assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -1)), "calls=4,retried=1,ms=21");
   // The driver has shown that it retries, so it is merely late the second time.
   assert_string_equal(polled(ERR_HostUnreachable, NUMBERS(150, 150, 150, -1, 150, -150)), "calls=5,retried=2,ms=170");
@@ -275,7 +278,7 @@ static void test_a_transaction_may_be_retried_without_causal_consistency(void **
   assert_string_equal(without_cluster_time(-1, NUMBERS(1, 1, 1, -2)), "calls=5,failed=1,ms=10,gap");
   assert_non_null(strstr(tally->gaps->text, "counts as failed"));
   // These applications have shown that they give up, or that their retries have afterClusterTime.
-  assert_string_equal(without_cluster_time(-1, NUMBERS(100, 100, 100, -100, -2)), "calls=6,failed=2,ms=10");
+  assert_string_equal(without_cluster_time(-1, NUMBERS(100, 100, 100, -100, -2)), "calls=6,failed=2,ms=10,gap");
   assert_string_equal(without_cluster_time(4, NUMBERS(100, 100, 100, -2, 100, -2)), "calls=6,failed=1,retried=1,ms=22");
 }
 
