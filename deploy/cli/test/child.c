@@ -19,8 +19,12 @@
 enum {
   COMMAND_GRACE_SECONDS = 10, // from a forwarded signal until the command is killed
   PARENT_DIED = SIGUSR1,
-  START_GRACE = SIGUSR2, // starts the command's grace period, and is not forwarded
+  NO_SIGNAL = 0, // forwarding it only starts the command's grace period
 };
+
+// The value of this signal is the one to forward. The supervisor ignores the others, because the command may have got them too.
+// It must be a real-time signal, because the kernel would merge an ordinary one with one that pkill has just sent.
+#define FORWARD SIGRTMIN
 
 static const int forwarded[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 enum { N_FORWARDED = sizeof forwarded / sizeof *forwarded };
@@ -79,8 +83,8 @@ static int wait_for_command(pid_t command, pid_t parent, const sigset_t *watched
         if (pid == command) return exit_code_of(status);
     } else if (number == SIGALRM) {
       (void)kill(command, SIGKILL);
-    } else if (number > 0 && number != PARENT_DIED && info.si_pid == parent) {
-      if (number != START_GRACE) (void)kill(command, number);
+    } else if (number == FORWARD) {
+      (void)kill(command, info.si_value.sival_int);
       if (!deadline_set) (void)alarm(COMMAND_GRACE_SECONDS);
       deadline_set = true;
     }
@@ -113,12 +117,16 @@ static void redirect(const char *output) {
 
 // --- shardlet test ---
 
+static void forward(pid_t to, int number) {
+  if (to > 0) (void)sigqueue(to, FORWARD, (union sigval){.sival_int = number});
+}
+
 // The terminal sends Ctrl-C to the whole process group. Many test runners abort their cleanup if it arrives twice.
 static void on_signal(int number, siginfo_t *info, void *context) {
   int saved = errno;
   bool from_keyboard = info->si_code == SI_KERNEL && number != SIGHUP;
   caught = number;
-  if (supervisor > 0 && !from_keyboard) (void)kill(supervisor, number);
+  if (!from_keyboard) forward(supervisor, number);
   errno = saved;
 }
 
@@ -146,7 +154,7 @@ struct child child_start(const char *const *argv, struct child_options options) 
   (void)sigaddset(&watched, SIGCHLD);
   (void)sigaddset(&watched, SIGALRM);
   (void)sigaddset(&watched, PARENT_DIED);
-  (void)sigaddset(&watched, START_GRACE);
+  (void)sigaddset(&watched, FORWARD);
   (void)fflush(NULL);
   (void)sigprocmask(SIG_BLOCK, &watched, &mask);
   pid_t parent = getpid(), pid = caught ? -1 : fork();
@@ -175,12 +183,16 @@ bool child_poll(struct child *c) {
   return reap(c, WNOHANG);
 }
 
+void child_signal(const struct child *c, int number) {
+  forward(c->supervisor, number);
+}
+
 void child_kill(const struct child *c) {
   if (c->supervisor) (void)kill(c->supervisor, SIGALRM);
 }
 
 void child_stop(struct child *c) {
-  if (c->supervisor) (void)kill(c->supervisor, caught && supervisor == c->supervisor ? START_GRACE : SIGTERM);
+  child_signal(c, caught && supervisor == c->supervisor ? NO_SIGNAL : SIGTERM);
   (void)reap(c, 0);
 }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { root } from '../../support/environment.mjs';
 import { isRunning } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
@@ -57,6 +58,19 @@ test('a signal is forwarded while the cluster still runs, and no process is left
   child.kill('SIGTERM');
   assert.equal((await done).code, 42);
   assert.deepEqual(pids.filter(isRunning), []);
+});
+
+test('a signal is forwarded even if pkill has sent it to the supervisor too', async t => {
+  const { child, done, pids: [, script] } = await startScript(`trap 'exit 42' TERM`);
+  const supervisor = Number(fs.readFileSync(`/proc/${script}/status`, 'utf8').match(/^PPid:\s+(\d+)/m)[1]);
+  t.after(() => child.kill('SIGKILL'));
+  // The pause keeps the first signal pending until the forwarded one arrives.
+  for (const signal of ['SIGSTOP', 'SIGTERM']) process.kill(supervisor, signal);
+  child.kill('SIGTERM');
+  await sleep(200);
+  process.kill(supervisor, 'SIGCONT');
+  await until(() => !isRunning(script), 'the end of the command');
+  assert.equal((await done).code, 42);
 });
 
 test('no process and no directory is left after SIGKILL', async () => {
