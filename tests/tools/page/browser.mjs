@@ -37,13 +37,15 @@ export const page = await newTab();
 
 /** After a screenshot, the map plays on in the past, where its controls are disabled. */
 const live = page.locator('#live', { hasText: 'Back to live' });
+// The button's text lags by a frame, so it may be gone before the click.
+const goLive = () => page.locator('#live').click({ timeout: patience });
 
 /** Presses a button. If it belongs to a list of demonstrations, opens that list first. */
 export async function press(name) {
   const button = page.getByRole('button', { name, exact: true }), list = page.locator('details:not([open])', { has: page.getByText(name, { exact: true }) });
   await button.or(list).waitFor({ timeout: patience });
   const disabled = page.locator('#demos button:disabled, #sample:disabled, #writer:disabled, #balancer:disabled');
-  if (await live.count() && await disabled.getByText(name, { exact: true }).count()) await live.click({ timeout: patience });
+  if (await live.count() && await disabled.getByText(name, { exact: true }).count()) await goLive();
   if (await list.count()) await list.locator('summary').click({ timeout: patience });
   await button.click({ timeout: patience });
 }
@@ -132,7 +134,7 @@ export async function playsInSetView(name) {
 
 /** Chooses from a member's menu. */
 export async function order(member, action) {
-  if (await live.count()) await live.click({ timeout: patience });
+  if (await live.count()) await goLive();
   await page.locator(member).first().click({ timeout: patience });
   await page.getByRole('menuitem', { name: action }).click({ timeout: patience });
 }
