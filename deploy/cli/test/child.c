@@ -183,7 +183,7 @@ bool child_poll(struct child *c) {
   return reap(c, WNOHANG);
 }
 
-void child_signal(const struct child *c, int number) {
+void child_forward(const struct child *c, int number) {
   forward(c->supervisor, number);
 }
 
@@ -192,7 +192,7 @@ void child_kill(const struct child *c) {
 }
 
 void child_stop(struct child *c) {
-  child_signal(c, caught && supervisor == c->supervisor ? NO_SIGNAL : SIGTERM);
+  child_forward(c, caught && supervisor == c->supervisor ? NO_SIGNAL : SIGTERM);
   (void)reap(c, 0);
 }
 

@@ -36,7 +36,7 @@ struct child child_start(const char *const *argv, struct child_options options);
 // Returns true if the command has ended, and the processes that it has left behind are terminated. Does not wait.
 bool child_poll(struct child *c);
 // Sends a signal to the command, and kills it ten seconds later. Does not wait, and does nothing if the command has ended.
-void child_signal(const struct child *c, int number);
+void child_forward(const struct child *c, int number);
 // Kills the command without waiting. The processes that it leaves behind get SIGTERM, and SIGKILL two seconds later.
 void child_kill(const struct child *c);
 // Sends SIGTERM unless the command has had a caught signal, and waits. Kills the command after ten seconds. Does

@@ -78,7 +78,7 @@ void game_day_interrupt(struct game_day *g, int signal) {
   // A terminal has sent Ctrl-C to the command too, and a second signal could abort its clean-up.
   bool is_typed = signal == SIGINT && (tcgetpgrp(STDIN_FILENO) == getpgrp() || tcgetpgrp(STDERR_FILENO) == getpgrp());
   if (g->is_interrupted) child_kill(&g->child);
-  if (!g->is_interrupted && !is_typed) child_signal(&g->child, signal);
+  if (!g->is_interrupted && !is_typed) child_forward(&g->child, signal);
   g->is_interrupted = true;
 }
 
